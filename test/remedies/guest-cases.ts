@@ -199,6 +199,15 @@ const DEPLOYER = casesOf('deployer', [
     compute: () => problemsOf({ rollout: { name: 'shop' }, services: [] } as never, 'the name is taken')
   },
   {
+    raises: ['owner-unconfirmed', 'guest-unconfirmed'], options: dryRun('vm define'),
+    async compute () {
+      const model = await serving({ web: { rights: { privileged: true } } }, 0)
+      model.log.create('vm', 'volume.ledger', { driver: 'hivemind-volume' }, { tags: { 'hivemind-app': 'shop' } })
+      model.log.create('vm', 'bank', { volumes: [{ name: 'ledger' }] })
+      return await modelWith('guest-unconfirmed', model)
+    }
+  },
+  {
     raises: ['release-stopped'],
     async compute () {
       const model = await serving()

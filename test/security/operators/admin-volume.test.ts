@@ -107,8 +107,13 @@ t.test('an operator does not get its disk by removing the resource and creating 
   t.equal(await readBy('thief'), 'nothing')
 })
 
-t.test('an admin still finds the marker', async t => {
+t.test('a guest that has named the volume while it did not exist does not get it', async t => {
+  await operator.call('resource-create', { body: reader('patient', 'bank_data') }, PATIENT)
   await hivemind('vm adopt volume.bank_data')
+  t.match(await cluster.run(['vm', 'start', 'patient']), { code: 1, stderr: /the volume bank_data is admin-only/ })
+})
+
+t.test('an admin still finds the marker', async t => {
   await hivemind('vm define heir --driver container --image box --memory 32M --volume bank_data:/data')
   t.equal(await readBy('heir'), 'gold')
 })

@@ -3,7 +3,6 @@
  * application, a single volume, a virtual machine, or the cluster itself. Pure.
  */
 import {
-  ADMIN_ONLY_TAG,
   APPLICATION_TAG,
   BACKUP_JOB,
   BACKUP_JOBS,
@@ -21,6 +20,7 @@ import {
   defineTopic,
   GUEST_KINDS,
   GUEST_TOPICS,
+  isMarked,
   lifeOf,
   membershipOf,
   needsAdmin,
@@ -195,9 +195,9 @@ function addApplications (resources: readonly ResourceRow[], subject: SubjectNam
       }
     }
   }
-  // An application is also admin-only while a replica of an earlier release has such rights, which this tag shows.
-  for (const { tags: { [APPLICATION_TAG]: app = '', [ADMIN_ONLY_TAG]: closed } } of resources)
-    if (closed !== undefined && apps.has(app)) subject(`app/${app}`).isAdminOnly = true
+  // An application is also admin-only while a replica of an earlier release has such rights, which its networks show.
+  for (const { kind, tags: { [APPLICATION_TAG]: app = '' } } of resources.filter(isMarked))
+    if (kind === GUEST_KINDS.network && apps.has(app)) subject(`app/${app}`).isAdminOnly = true
   return mounted
 }
 
@@ -218,7 +218,7 @@ function addGuests (resources: readonly ResourceRow[], mounted: ReadonlySet<stri
     // The tag is not enough: operators can set it, and a volume that has left the file must not hold up the others.
     const isOfApp = isVolume && mounted.has(`${app}/${name}`)
     const owner = isOfApp ? `app/${app}` : `${isVolume ? 'volume' : 'vm'}/${name}`
-    if (isVolume && app !== undefined && !isOfApp) subject(owner).isAdminOnly = true
+    if (isMarked(row) || (isVolume && app !== undefined && !isOfApp)) subject(owner).isAdminOnly = true
     const type = isVolume ? 'volume' : 'machine'
     const { sources, hosts, images } = subject(owner)
     sources.push({ id, type, name, node, intervalMs: backupIntervalMs(backup) })

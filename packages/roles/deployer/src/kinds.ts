@@ -177,8 +177,10 @@ export const VARIABLE_SET = defineKind(VARIABLES_KIND, {
   state: z.enum(['pending', 'stored', 'ended'])
     .describe('It is `pending` until it is complete and its release has passed, and `ended` with its preview.'),
   release: z.int().min(1).optional().describe('Number of the release that tries it; absent if no service changes.'),
-  changes: z.array(z.object({ names: z.array(z.string()), author: z.string(), isAdmin: z.boolean(), at: time('When') }))
-    .describe('The names of the variables, grouped by who has last set them and when.'),
+  changes: z.array(z.object({
+    names: z.array(z.string()), author: z.string(), isAdmin: z.boolean(), at: time('When'),
+    wasOpen: z.boolean().optional().describe('Whether a removed application that was open to operators has had them.')
+  })).describe('The names of the variables, grouped by who has last set them and when.'),
   isAdminOnly: z.boolean().optional().describe('Whether only an admin may change its application, or could at its removal.'),
   ...secretUse.shape
 })

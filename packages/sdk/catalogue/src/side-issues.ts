@@ -5,7 +5,7 @@
 
 const SIDE_ISSUES: ReadonlyMap<string, readonly string[]> = new Map([
   ['certificates', ['expires-soon', 'renewal-failed']],
-  ['hivemind-deployer', ['release-failed', 'release-stopped', 'snapshot-dropped']],
+  ['hivemind-deployer', ['release-failed', 'release-stopped', 'snapshot-dropped', 'guest-unconfirmed']],
   ['nginx', ['nginx-outdated']],
   ['placement', ['kept-disks', 'standby-missing', 'standby-behind', 'standby-unusable', 'network-unencrypted']]
 ])

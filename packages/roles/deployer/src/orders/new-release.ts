@@ -10,6 +10,7 @@ import type { RoleFact } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
 import { snapshotNotes, supportsSharedDisks, withAppArmor } from '../compat.ts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
+import { accessOf } from '../releases/admin-only.ts'
 import {
   exposureRefusals, fittedRelease, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals,
   sizeRefusals
@@ -121,14 +122,16 @@ export async function orderRelease (
   const changed = draft.changed || movesCanary
 
   const volumes = new VolumeIdentity(head.app, present, new Snapshot(view))
-  const needsAdmin = [...adminReasons(application, inventory.running, services), ...stored.needsAdmin]
+  const access = accessOf(head.app, services, shadow && number, new Snapshot(view))
+  const needsAdmin =
+    [...adminReasons(application, inventory.running, services), ...stored.needsAdmin, ...access.reasons]
   // Somebody who may not change the application learns nothing about its values, or the external volumes that it names.
   const mayChange = isAdmin || needsAdmin.length === 0
   const findings = dataFindings(head.app, mayChange ? scaledServices(draft) : [], new Snapshot(view), head.at)
   const refusals = [
     ...stateRefusals(head.app, inventory), ...draft.changed || app?.removing ? findings.refusals : [],
     ...draft.changed && head.origin !== 'env' ? scopeRefusals(scope, request, draft, view) : [],
-    ...draft.changed ? networks.refusals(services, inventory.running) : [],
+    ...draft.changed ? [...networks.refusals(services, inventory.running), ...isAdmin ? access.refusals : []] : [],
     ...head.restores === undefined && draft.changed ? hiddenVolumeRefusals(present, services) : [],
     ...volumes.refusals(services, safeguards), ...mayChange ? stored.refusals(parts, needsAdmin.length > 0) : [],
     ...mayChange ? unsetVariableRefusals(safeguards?.unset ?? [], services, application, parts) : [],
@@ -143,7 +146,7 @@ export async function orderRelease (
   const warnings = [
     ...draft.changed ? volumes.warnings(services, safeguards?.empty) : findings.refusals, ...findings.warnings,
     ...endedBackupWarnings(services, schedules, presentSchedules(application)),
-    ...added.warnings ?? [], ...stored.warnings
+    ...added.warnings ?? [], ...stored.warnings, ...draft.changed && isAdmin ? access.warnings : []
   ].slice(0, REFUSALS_MAX)
   return await commitOrder({
     app: head.app, version: app?.version ?? 0, release: number, changed, refusals, ...losses.length > 0 && { losses },

@@ -1,5 +1,6 @@
 /** Which volumes a restore of an application replaces, and with what. Pure. */
 import {
+  ADMIN_ONLY_MARK,
   adviceText,
   BACKUP_RECORD,
   type Backup,
@@ -9,6 +10,7 @@ import {
   GUEST_KINDS, GUEST_TOPICS,
   isStranded,keptNamesIn,
   lifeOf,
+  markOf,
   partIn,
   permits,
   type ReplacementDraft,
@@ -30,6 +32,7 @@ import { diskReportOf } from '../rollout/resources/restores.ts'
 import type { ServiceVersion } from '../state/applications.ts'
 import { sourcesOf } from '../state/data-sources.ts'
 import { TAGS, volumeName, volumeResource } from '../state/names.ts'
+import { isAdminOnly } from '../state/ownership.ts'
 import { volumesOf } from '../state/preview-volumes.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 
@@ -151,8 +154,12 @@ export class AppVolumes {
       architecture: specs.map(({ image }) => this.#cluster.imageArchitecture(image)).find(Boolean)
     }
     const app = copy ?? this.#app
+    // An application that is open to operators stays so, even if an admin gives it data of its admin-only past.
+    const isClosed = isAdminOnly({ name: this.#app, snapshot: this.#cluster }) ||
+      (backup?.isAdminOnly === true && (copy !== undefined || specs.length === 0))
+    const tags = { [TAGS.app]: app, ...isClosed && ADMIN_ONLY_MARK, ...copy === undefined && markOf(this.#rowOf(name)) }
     return {
-      draft: { name: volumeResource(app, { name }), tags: { [TAGS.app]: app }, definition }, backup,
+      draft: { name: volumeResource(app, { name }), tags, definition }, backup,
       shown:
         part === undefined ? { name, from: 'nothing' } : { name, from: 'backup', files: part.files, bytes: part.bytes }
     }

@@ -140,7 +140,7 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
       one.spec.dependsOn.some(({ service, restart }) => restart && restarted.includes(service))
   )
   const unmounted = replaced.filter(volume => usersOf([volume], services).length === 0)
-  const warnings = request.undo ? [] : warningsOf(selection, volumes, now)
+  const warnings = request.undo ? [] : [...accessWarnings(selection, order), ...warningsOf(selection, volumes, now)]
   const base = basePlan(order)
   const plan = await commitOrder({
     ...base, ...warnings.length > 0 && { warnings },
@@ -165,6 +165,16 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
   const isUnmounted = serving === 0 || users.length === 0
   const more = { stranded: usersOf(lost, services), ...isUnmounted && { isUnmounted } }
   return answer({ ...plan, version: base.version }, selection, set, more)
+}
+
+/** Backups are found by name, so they may be those of an earlier application with other rights. */
+function accessWarnings ({ backup }: Selection, { request: { name }, application, inventory }: Order): string[] {
+  if (application === undefined || backup?.subject !== `app/${name}`) return []
+  const isClosed = adminReasons(application, inventory.running).length > 0
+  if (isClosed === backup.isAdminOnly) return []
+  return [isClosed
+    ? `${name} is admin-only, but operators could write the data of that backup`
+    : `that backup is admin-only, but ${name} is not, so operators will be able to read its data`]
 }
 
 const warningsOf = (selection: Selection, volumes: AppVolumes, now: number): readonly string[] => [

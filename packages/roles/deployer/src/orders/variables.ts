@@ -16,8 +16,9 @@ import { newSecret } from '../secrets.ts'
 import { type Application, servicesOf } from '../state/applications.ts'
 import { isUnderway } from '../state/history.ts'
 import { type Inventory, inventoryOf } from '../state/inventory.ts'
+import { reservedNameReasons } from '../state/ownership.ts'
 import { Snapshot } from '../state/snapshot.ts'
-import { leftAdminReasons, namesIn, setsIn, setsOf } from '../state/variable-sets.ts'
+import { namesIn, setsIn, setsOf } from '../state/variable-sets.ts'
 import { encodeValues, readTemplates, readVariables, type Variables } from '../variables/storage.ts'
 import { readServices, repeating } from './applications.ts'
 import { orderRelease } from './new-release.ts'
@@ -114,7 +115,7 @@ function applyNote (app: string, application: Application | undefined): string {
 }
 
 /** The caller must be able to apply the serving release, even if this change replaces none of its services. */
-function admission (app: string, inventory: Inventory, { view, caller: { scope } }: OrderContext): Plan {
+function admission (app: string, inventory: Inventory, { view, caller }: OrderContext): Plan {
   const application = inventory.applications.get(app)
   const refusals = stateRefusals(app, inventory)
   if (application === undefined)
@@ -125,7 +126,7 @@ function admission (app: string, inventory: Inventory, { view, caller: { scope }
       changed: true,
       services: [],
       exposed: [],
-      needsAdmin: leftAdminReasons(undefined, setsOf(app, undefined, inventory.rows(VARIABLE_SET.name)).current),
+      needsAdmin: reservedNameReasons(app, new Snapshot(view), caller),
       notes: [],
       refusals
     }
@@ -134,7 +135,7 @@ function admission (app: string, inventory: Inventory, { view, caller: { scope }
   const draft = draftOf(application, { services, schedules: presentSchedules(application) }, new Map())
   return {
     ...planWithoutRelease(application, inventory, true),
-    refusals: [...refusals, ...scopeRefusals(scope, { app }, draft, view)]
+    refusals: [...refusals, ...scopeRefusals(caller.scope, { app }, draft, view)]
   }
 }
 

@@ -15,6 +15,7 @@ import type { Clock } from './model/clock.ts'
 import { type Operation, operationsOf, type Planned, remove } from './model/operations.ts'
 import { RolloutState } from './model/rollout-state.ts'
 import { planTransition } from './phases.ts'
+import { type MarksPlan, planMarks } from './resources/marks.ts'
 import {
   type NetworkDefinition, networksCreatedBy, planNetworks, planPools, planVolumes
 } from './resources/provisions.ts'
@@ -32,6 +33,7 @@ export interface ApplicationPlan extends Planned {
   readonly services: readonly ServicePlan[] | null
   readonly shadow?: ShadowPlan
   readonly runs?: RunsPlan
+  readonly marks?: MarksPlan
   /** The networks for which this plan has chosen a subnet. */
   readonly newNetworks?: readonly NetworkDefinition[]
 }
@@ -60,6 +62,7 @@ export function planApplication (
   const { application, snapshot, name } = rollout
   const replicas = snapshot.replicasOf(name)
   const networks = planNetworks(rollout, reserved)
+  const marks = planMarks(rollout)
   const volumes = planVolumes(rollout)
   const workload = planServices(replicas, rollout)
   const { services } = workload
@@ -71,8 +74,8 @@ export function planApplication (
   const snapshots = planSnapshots(services, rollout)
   const variables = planVariables(rollout)
   const operations =
-    operationsOf([networks, volumes, workload, runs, routes, pools, shadow, restores, snapshots, variables])
-  const plan = { rollout, services, shadow, runs, operations, newNetworks: networksCreatedBy(operations) }
+    operationsOf([networks, marks, volumes, workload, runs, routes, pools, shadow, restores, snapshots, variables])
+  const plan = { rollout, services, shadow, runs, marks, operations, newNetworks: networksCreatedBy(operations) }
   if (application === undefined) return plan
 
   if (rollout.isRemoving) {

@@ -48,8 +48,10 @@ export class Reconciler {
     // With a new fence the timers start again, because their conditions may have ended under another holder.
     const clock = new Clock(this.#wallMs(), this.#monotonicMs(), fence === this.#fence ? this.#clock : undefined)
     const plans = planApplications(new Snapshot(view), clock, this.#refusals)
-    this.#problems = plans
-      .flatMap(plan => [...problemsOf(plan, this.#refusals.get(plan.rollout.name)), ...plan.runs?.problems ?? []])
+    this.#problems = plans.flatMap(plan => [
+      ...problemsOf(plan, this.#refusals.get(plan.rollout.name)), ...plan.runs?.problems ?? [],
+      ...plan.marks?.problems ?? []
+    ])
     this.#fence = fence
     this.#clock = clock
     const waitMs = clockLagMs() > 0 ? Math.min(clock.waitMs, LAGGING_WAIT_MS) : clock.waitMs

@@ -11,6 +11,8 @@ import { type Application, type NamedSpec, servicesOf } from './applications.ts'
 
 const REASONS_MAX = 20
 
+export const isRestricted = ({ spec }: NamedSpec): boolean => needsAdmin(spec) || spec.copy?.isAdminOnly === true
+
 function reasonOf ({ name, spec: { rights = {}, volumes, runtime, copy } }: NamedSpec): string {
   const { privileged = false, capAdd = [], devices = [], hostPaths = [] } = rights
   const listed = (title: string, items: readonly string[]): string[] =>
@@ -33,8 +35,7 @@ export function adminReasons (
   application: Application | undefined, running: ReadonlySet<string>, wanted: readonly NamedSpec[] = []
 ): string[] {
   const services = [...wanted, ...application === undefined ? [] : presentServices(application, running)]
-  const restricted = services.filter(({ spec }) => needsAdmin(spec) || spec.copy?.isAdminOnly === true)
-  return [...new Set(restricted.map(reasonOf))].slice(0, REASONS_MAX)
+  return [...new Set(services.filter(isRestricted).map(reasonOf))].slice(0, REASONS_MAX)
 }
 
 const presentServices = (application: Application, running: ReadonlySet<string>): NamedSpec[] => [

@@ -106,7 +106,8 @@ class Resources {
     const owned = rows.filter(({ kind, tags }) => WRITTEN_KINDS.includes(kind) && tags[TAGS.app] !== undefined)
     this.applications = readApplications(rows)
     this.owned = Map.groupBy(owned.sort(byName), ({ tags }) => tags[TAGS.app] ?? '')
-    this.clones = Map.groupBy([...this.owned.keys()].filter(name => originalOf(name) !== name), originalOf)
+    const clones = [...this.owned].filter(([name, parts]) => originalOf(name) !== name && parts.some(isManaged))
+    this.clones = Map.groupBy(clones.map(([name]) => name), originalOf)
     this.runs = Map.groupBy(readRuns(rows), ({ app }) => app)
     this.releaseSnapshots = Map.groupBy(readReleaseSnapshots(rows), ({ app }) => app)
     this.backupRecords =
@@ -123,6 +124,10 @@ class Resources {
     for (const row of rows) this.usedMiB.set(row.parent, (this.usedMiB.get(row.parent) ?? 0) + reservedMiBOf(row))
   }
 }
+
+/** Operators cannot write these fields. A mere tag makes no clone, or it could hold up shadows and removals. */
+const isManaged = ({ definition }: ResourceRow): boolean =>
+  ['replica', 'copy', 'isolated'].some(field => Boolean(definition[field]))
 
 const readRuns = (rows: readonly ResourceRow[]): RecordedRun[] => rows.flatMap(row => {
   const run = readRow(RUN, row)

@@ -48,12 +48,6 @@ export function setsOf (name: string, app: App | undefined, rows: readonly Resou
 export const namesIn = (set: Pick<VariableSet, 'changes'> | undefined): string[] =>
   set?.changes.flatMap(({ names }) => names).sort() ?? []
 
-/** Why a name without an application needs an admin. While there is an application, its own rights decide. */
-export const leftAdminReasons = (app: App | undefined, current: VariableSet | undefined): string[] =>
-  app === undefined && current?.isAdminOnly === true && current.changes.length > 0
-    ? ['it has the stored variables of a removed admin-only application']
-    : []
-
 /** An empty set stays only while it hides earlier ones. */
 export const obsoleteSets = ({ all, current, onTrial }: Sets): RecordedSet[] =>
   all.filter(set => set !== onTrial && (set !== current || (all.length === 1 && set.changes.length === 0)))

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import {
   APPLICATION_LIMITS, givenNames, type ReleaseTemplates, referencesOf, type Templating, withoutGiven
 } from '@hivemind/contracts'
+import type { Caller } from '@hivemind/role'
 import { supportsVariables } from '../compat.ts'
 import { type Release, type SecretUse, VARIABLE_SET } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
@@ -10,8 +11,10 @@ import type { Draft, PrivateParts, WantedService } from '../releases/draft.ts'
 import { newSecret, type SecretStore } from '../secrets.ts'
 import { type Application, ownValue, predecessorsOf, servicesOf } from '../state/applications.ts'
 import type { Inventory } from '../state/inventory.ts'
+import { reservedNameReasons } from '../state/ownership.ts'
 import { adminReasons } from '../state/rights.ts'
-import { leftAdminReasons, namesIn, type RecordedSet, setsOf } from '../state/variable-sets.ts'
+import { Snapshot } from '../state/snapshot.ts'
+import { namesIn, type RecordedSet, setsOf } from '../state/variable-sets.ts'
 import type { View } from '../view.ts'
 import { Filler } from './filling.ts'
 import { encodeTemplates, readTemplates, readVariables, type Variables } from './storage.ts'
@@ -47,12 +50,12 @@ interface Present {
 
 export async function fillVariables (
   request: VariablesRequest, { applications, rows, running }: Inventory,
-  context: SecretStore & { readonly view: View, readonly caller: { readonly isAdmin: boolean } }
+  context: SecretStore & { readonly view: View, readonly caller: Pick<Caller, 'isAdmin' | 'scope'> }
 ): Promise<ReleaseVariables> {
   const application = applications.get(request.app)
   const { app, releases } = application ?? {}
   const { current, onTrial } = setsOf(request.app, app, rows(VARIABLE_SET.name))
-  const needsAdmin = leftAdminReasons(app, current)
+  const needsAdmin = reservedNameReasons(request.app, new Snapshot(context.view), context.caller)
   const mayRead = context.caller.isAdmin || [...needsAdmin, ...adminReasons(application, running)].length === 0
   const [variables, wanted, serving] = await Promise.all([
     request.change?.variables ?? (mayRead ? readVariables(current, context) : blankVariables(current)),

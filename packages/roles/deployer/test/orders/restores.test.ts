@@ -180,3 +180,21 @@ t.test('a restore keeps data admin-only if its application is so, or was at the 
     await t.rejects(deployer.apply(shop(), { app: 'copy' }), /only an admin may change copy: db has the data of shop/)
   }
 })
+
+t.test('the volumes that come from an admin-only backup are marked from their creation', async t => {
+  const [removed, open] = [new Deployer().finishUpgrade(), await deployed()]
+  for (const [deployer, input] of [[removed, {}], [open, { as: 'copy' }]] as const) {
+    record(deployer, 'new', 1, true)
+    await deployer.order('restore', input, ADMIN)
+    t.equal(deployer.rows('vm').find(({ name }) => name.includes('_data.new-'))?.tags['hivemind-admin-only'], 'true')
+  }
+  await t.rejects(removed.apply(shop()), /the volumes of a removed admin-only application/)
+  t.match((await open.order('restore', {}, ADMIN)).warnings, [/operators will be able to read its data/])
+})
+
+t.test('an admin-only backup closes the unmarked volumes that an application has left', async t => {
+  const deployer = new Deployer().finishUpgrade()
+  deployer.put('vm', 'volume.shop_data', { driver: 'hivemind-volume' }, { 'hivemind-app': 'shop' })
+  record(deployer, 'new', 1, true)
+  await t.rejects(deployer.apply(shop()), /the volumes of a removed admin-only application/)
+})

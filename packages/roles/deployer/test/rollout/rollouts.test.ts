@@ -190,7 +190,7 @@ t.test('only a replica in a shared network reserves the names of its application
   t.same([reserved('shop.web.1.1'), reserved('shop.db.1.1')], [['db', 'sql', 'web'], undefined])
 })
 
-t.test('an external volume is mounted, and never created, changed or removed', async t => {
+t.test('an external volume is mounted and marked, and never created, resized or removed', async t => {
   const model = new Model()
   const volumes = () => model.log.ofKind('vm').filter(({ name }) => name.startsWith('volume.'))
   model.client.apply({ db: { volumes: [{ name: 'old', path: '/data', external: true, sizeMiB: 9_000 }] } })
@@ -202,7 +202,7 @@ t.test('an external volume is mounted, and never created, changed or removed', a
   model.client.order({ removing: true })
   await model.until(() => model.client.row === undefined)
   t.same(volumes().map(({ name, definition, tags }) => [name, definition['disks'], tags]),
-    [['volume.old', volumeDefinition().disks, {}]])
+    [['volume.old', volumeDefinition().disks, { 'hivemind-admin-only': 'true' }]])
 })
 
 t.test('a removed application leaves only its volumes, and another application as it is', async t => {

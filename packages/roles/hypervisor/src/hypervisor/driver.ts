@@ -61,6 +61,8 @@ export interface VolumeFile {
   readonly grows?: boolean | undefined
   /** What the user can do if its data is lost. */
   readonly advice?: string
+  /** Whether it is only for replicas, and for guests to which an admin has given it. */
+  readonly isAdminOnly?: boolean
 }
 
 export interface Guest<V = PublishedVm> {

@@ -1,11 +1,13 @@
 /** Plans the networks, volumes and pools that the services of an application need. Pure. */
-import { ADMIN_ONLY_TAG, GUEST_KINDS, networkDefinition, POOL, volumeDefinition } from '@hivemind/contracts'
+import {
+  ADMIN_ONLY_MARK, GUEST_KINDS, isHandedOver, isMarked, networkDefinition, POOL, volumeDefinition
+} from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { isLegacySpec } from '../../compat.ts'
 import { type Protection, protectionOf } from '../../state/applications.ts'
-import { ingressesOf, networkName, originalOf, TAGS, volumeResource } from '../../state/names.ts'
+import { ingressesOf, networkName, TAGS, volumeResource } from '../../state/names.ts'
+import { isAdminOnly } from '../../state/ownership.ts'
 import { previewTags } from '../../state/preview-volumes.ts'
-import { adminReasons } from '../../state/rights.ts'
 import { listOf } from '../../state/snapshot.ts'
 import { change, create, type Operation, type Planned, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
@@ -23,41 +25,28 @@ export function planNetworks (rollout: RolloutState, reserved: readonly NetworkD
   const wanted = new Map([...target.values(), ...fallback.values()]
     .flatMap(({ spec }) => spec.networks.filter(({ external }) => !external).map(network =>
       [networkName(app, network, spec), { ...network, isSealed: isClone || spec.copy !== undefined }] as const)))
-  const isClosed = isAdminOnly(rollout)
-  const accessTags = isClosed ? { [ADMIN_ONLY_TAG]: 'true' } : {}
-  const updates = snapshot.ownedBy(app, GUEST_KINDS.network).flatMap(row => {
-    const { [ADMIN_ONLY_TAG]: closed, ...tags } = row.tags
-    if (!wanted.has(row.name) && !snapshot.isNetworkUsed(row.name)) return remove(row, 'nothing uses it')
-    if (isClosed === (closed !== undefined)) return []
-    const reason = `its application is ${isClosed ? 'admin-only' : 'open to operators'}`
-    return change(row, { tags: { ...tags, ...accessTags } }, reason)
-  })
+  const awaitsApply = (row: ResourceRow): boolean => isHandedOver(row) && !isMarked(row)
+  const removals = snapshot.ownedBy(app, GUEST_KINDS.network)
+    .filter(row => !wanted.has(row.name) && !snapshot.isNetworkUsed(row.name) && !awaitsApply(row))
+    .map(row => remove(row, 'nothing uses it'))
   const creations: Operation[] = []
   for (const [name, { internal, isSealed }] of wanted) {
     if (snapshot.find(GUEST_KINDS.network, name) !== undefined) continue
     const networks = [...snapshot.networks.map(row => row.definition), ...reserved, ...networksCreatedBy(creations)]
     const definition = networkDefinition({ ...snapshot.view, networks }, internal)
     if (definition === null) continue
-    const tags = { [TAGS.app]: app, ...accessTags }
-    const fields = { definition: { ...definition, ...isSealed && { sealed: true } }, tags }
+    const fields = { definition: { ...definition, ...isSealed && { sealed: true } }, tags: ownerTags(rollout) }
     creations.push(create(GUEST_KINDS.network, name, fields, 'its services need it'))
   }
-  return { operations: [...updates, ...creations] }
+  return { operations: [...removals, ...creations] }
 }
 
-/**
- * Whether balancers and ssh proxies must keep everybody but admins out of the application's networks. A clone has the
- * data of its original, so both get the same answer.
- */
-export function isAdminOnly ({ snapshot, name }: RolloutState): boolean {
-  const app = originalOf(name)
-  const running = new Set([app, ...snapshot.clonesOf(app)].flatMap(one => snapshot.ownedBy(one, GUEST_KINDS.guest))
-    .flatMap(({ tags }) => tags[TAGS.revision] ?? []))
-  return adminReasons(snapshot.applications.get(app), running).length > 0
-}
+const ownerTags = (rollout: RolloutState): ResourceRow['tags'] =>
+  ({ [TAGS.app]: rollout.name, ...isAdminOnly(rollout) && ADMIN_ONLY_MARK })
 
 /** Create and update the volumes of the target. No volume is ever removed or made smaller here. */
-export function planVolumes ({ name: app, application, snapshot, target, release }: RolloutState): Planned {
+export function planVolumes (rollout: RolloutState): Planned {
+  const { name: app, application, snapshot, target, release } = rollout
   const mounts = [...target.values()].flatMap(({ spec }) =>
     spec.volumes.filter(({ external }) => !external).map(volume => ({ ...volume, mayGrow: !isLegacySpec(spec) })))
   const operations = [...Map.groupBy(mounts, ({ name }) => name)].flatMap(([volume, uses]) => {
@@ -70,7 +59,7 @@ export function planVolumes ({ name: app, application, snapshot, target, release
     if (row !== undefined) return row.tags[TAGS.app] === app ? updateVolume(row, sizeMiB, settings) : []
     if (snapshot.isRestoring(name) || needsRestore(volume, app, snapshot)) return []
     const definition = { ...volumeDefinition(sizeMiB || undefined), ...settings }
-    const tags = { [TAGS.app]: app, ...previewTags(application) }
+    const tags = { ...ownerTags(rollout), ...previewTags(application) }
     return create(GUEST_KINDS.guest, name, { definition, tags }, 'its services need it')
   })
   return { operations }

@@ -1,8 +1,9 @@
 /** Records what has become of stored variables, before the application that tells it is gone. Pure. */
+
+import { isAdminOnly } from '../../state/ownership.ts'
 import { setsOf } from '../../state/variable-sets.ts'
 import { type Planned, patch } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
-import { isAdminOnly } from './provisions.ts'
 
 export function planVariables (rollout: RolloutState): Planned {
   const { name, application, snapshot } = rollout
@@ -17,6 +18,10 @@ export function planVariables (rollout: RolloutState): Planned {
     return { operations: [patch(current.row, { state: 'stored' }, `release ${current.release} has passed`)] }
   const wasClosed = current.isAdminOnly === true
   const isClosed = isAdminOnly(rollout) || (wasClosed && app.removing === true)
+  if (!isClosed && app.removing === true && current.changes.some(({ isAdmin, wasOpen }) => isAdmin && !wasOpen)) {
+    const changes = current.changes.map(change => ({ ...change, wasOpen: true }))
+    return { operations: [patch(current.row, { changes }, 'operators may apply its application again')] }
+  }
   if (isClosed === wasClosed) return { operations: [] }
   return { operations: [patch(current.row, { isAdminOnly: isClosed }, 'it follows the rights of its application')] }
 }

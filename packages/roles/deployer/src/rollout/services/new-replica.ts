@@ -4,7 +4,8 @@ import { isLegacySpec, supportsSharedDisks } from '../../compat.ts'
 import type { Run } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { diskGroupOf } from '../../state/disk-groups.ts'
-import { networkName, TAGS, volumeName, volumeResource } from '../../state/names.ts'
+import { networkName, TAGS, volumeName } from '../../state/names.ts'
+import { isAdminOnly, isTrusted, labelOf, partsOf } from '../../state/ownership.ts'
 import type { Machine } from '../../state/snapshot.ts'
 import { type Cause, create, type Operation } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
@@ -30,17 +31,16 @@ export interface NewReplica {
  * belong to the application unless they are external.
  */
 export function missingPrerequisite (version: ServiceVersion, rollout: RolloutState): string {
-  const [{ name: app, snapshot }, { spec }] = [rollout, version]
+  const { name: app, snapshot } = rollout
   if (rollout.awaitsSwitch(version)) return 'a restore or promotion switches its volumes'
-  const needs = [
-    ...spec.networks.map(one => [GUEST_KINDS.network, networkName(app, one, spec), one.external] as const),
-    ...spec.volumes.map(one => [GUEST_KINDS.guest, volumeResource(app, one), one.external] as const)
-  ]
-  const [kind, name] = needs.find(([kind, name, isExternal]) => {
-    const row = snapshot.find(kind, name)
-    return isExternal ? row === undefined : row?.tags[TAGS.app] !== app
-  }) ?? []
-  return name === undefined ? '' : `the application has no ${kind}/${name} yet`
+  for (const part of partsOf(app, [version])) {
+    const row = snapshot.find(part.kind, part.name)
+    if (row === undefined || (!part.isExternal && row.tags[TAGS.app] !== app))
+      return `the application has no ${labelOf(part)} yet`
+    if (!part.isExternal && isAdminOnly(rollout) && !isTrusted(row, app, snapshot))
+      return `no admin has handed ${labelOf(part)} to the application`
+  }
+  return ''
 }
 
 export function createReplica (version: ServiceVersion, replica: NewReplica, rollout: RolloutState): Operation {

@@ -1,10 +1,11 @@
 /** Orders the copies of the volumes for a clone, each on the node of its original, and waits for them. Pure. */
 import {
-  copyStatus, firstInstallation, GUEST_KINDS, hasDisks, lifeOf, permits, type VolumeCopy, volumeDefinition,
-  volumeResourceName
+  ADMIN_ONLY_MARK, copyStatus, firstInstallation, GUEST_KINDS, hasDisks, lifeOf, markOf, permits, type VolumeCopy,
+  volumeDefinition, volumeResourceName
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { TAGS, volumeResource } from '../../state/names.ts'
+import { isAdminOnly, isTrusted } from '../../state/ownership.ts'
 import { listOf } from '../../state/snapshot.ts'
 import { LIMITS_MS } from '../model/clock.ts'
 import { create, type Planned } from '../model/operations.ts'
@@ -40,11 +41,13 @@ export function planCopies (clone: Clone, freezeSeconds: number, rollout: Rollou
 
 function createCopies (clone: Clone, freezeSeconds: number, { snapshot, name: app }: RolloutState): CopiesPlan {
   const { originals, application: { row: { name: set } } } = clone
+  const isClosed = isAdminOnly({ snapshot, name: app })
+  const isOwn = (row: ResourceRow): boolean => isClosed ? isTrusted(row, app, snapshot) : row.tags[TAGS.app] === app
   const missing = [...originals]
     .filter(([name]) => snapshot.find(GUEST_KINDS.guest, name) === undefined)
     .map(([name, mounts]) => {
       const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, mounts[0]))
-      const mayCopy = mounts[0].external === true || row?.tags[TAGS.app] === app
+      const mayCopy = mounts[0].external === true || (row !== undefined && isOwn(row))
       return { name, mounts, original: mayCopy ? row : undefined }
     })
   const unsettled = missing.flatMap(({ original }) => original ?? [])
@@ -60,7 +63,8 @@ function createCopies (clone: Clone, freezeSeconds: number, { snapshot, name: ap
       ...grows === true && { grows },
       copy: { set, count: originals.size, freezeSeconds, ...from && { of: nameOf(from) } } satisfies VolumeCopy
     }
-    const fields = { definition, tags: { [TAGS.app]: set }, parent: from?.parent ?? '' }
+    const tags = { [TAGS.app]: set, ...isClosed ? ADMIN_ONLY_MARK : markOf(original) }
+    const fields = { definition, tags, parent: from?.parent ?? '' }
     return create(GUEST_KINDS.guest, name, fields, 'the clone needs it')
   })
   return { ...waiting('the copies of its volumes are ordered'), operations }

@@ -4,6 +4,7 @@ import { IMAGE_KIND } from '../../shared/image.ts'
 import { isVolume } from '../../shared/vm.ts'
 import { containersOf } from '../cluster/groups.ts'
 import type { PlacementView } from '../view.ts'
+import { adminOnlyProblem, closedProblem } from './admin-only.ts'
 import { applicationProblem, ownedVolumeProblem } from './applications.ts'
 import { imageInUseProblem } from './images.ts'
 import { guestsIn } from './networks.ts'
@@ -13,9 +14,9 @@ import { resourceProblem } from './resources.ts'
 export function directWriteProblem (
   row: ResourceRow, view: PlacementView, { isAdmin, isRemoval }: ResourceWrite
 ): string | null {
-  if (isRemoval === true) return ownedVolumeProblem(row, view) ?? inUseProblem(row, view)
+  if (isRemoval === true) return ownedVolumeProblem(row, view) ?? inUseProblem(row, view) ?? closedProblem(row, view)
   return resourceProblem(row, view) ?? applicationProblem(row, view) ??
-    (isAdmin === true ? null : ownedVolumeProblem(row, view))
+    (isAdmin === true ? null : ownedVolumeProblem(row, view) ?? adminOnlyProblem(row, view))
 }
 
 /** Guests name their images, networks and volumes, so whatever took the name of a removed one would become theirs. */

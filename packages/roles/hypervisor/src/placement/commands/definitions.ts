@@ -5,6 +5,7 @@ import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { restoreVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { vmKeys } from '../addresses.ts'
+import { adminOnlyProblem, expectOpen, tagsByAdmin } from '../checks/admin-only.ts'
 import { applicationProblem, tagsProblem } from '../checks/applications.ts'
 import { resourceProblem } from '../checks/resources.ts'
 import { expectUnused, unprotectedPaths } from '../checks/volumes.ts'
@@ -23,11 +24,18 @@ import { createMissingVolumes } from './disks/volumes.ts'
 
 const NEW = { id: '', kind: VM_KIND, parent: '', keys: [], version: 1 }
 
-/** @throws when the guest is invalid, or cannot have its image, its networks, its addresses or its storage */
-function expectValidGuest (row: ResourceRow, context: PlacementAskContext): void {
-  const { view, caller } = context
+/**
+ * @returns the tags to write
+ * @throws when the guest is invalid, or cannot have its image, its networks, its addresses or its storage
+ */
+function admitGuest (
+  draft: ResourceRow, options: DefinitionOptions, { view, caller }: PlacementAskContext
+): ResourceRow['tags'] {
+  const row = { ...draft, tags: tagsOf(options) ?? draft.tags }
   refuse(resourceProblem(row, view))
-  if (!caller.isAdmin) refuse(applicationProblem(row, view) ?? tagsProblem(row, view))
+  if (caller.isAdmin) return tagsByAdmin(row, options.tags !== undefined, view)
+  refuse(applicationProblem(row, view) ?? tagsProblem(row, view) ?? adminOnlyProblem(row, view))
+  return row.tags
 }
 
 /** Make the volumes that the options name. @returns what to tell the user about volumes */
@@ -65,8 +73,7 @@ export const definitionAsks: Asks = {
     const present = await context.resources.find(VM_KIND, name)
     if (present === null) {
       const definition = withBackup(withRunOptions(readOptions(options, null), options), backup)
-      const tags = tagsOf(options) ?? {}
-      expectValidGuest({ ...NEW, name, definition, tags }, context)
+      const tags = admitGuest({ ...NEW, name, definition, tags: {} }, options, context)
       const keys = vmKeys({ keys: [], definition: {} }, definition)
       const notes = [...sizeNotes(options), ...await volumeNotes(restoreVm('', name, definition), options, context)]
       await context.resources.create(VM_KIND, name, { definition, keys, tags })
@@ -79,8 +86,7 @@ export const definitionAsks: Asks = {
       expectNoReplica(expectVm(now))
       const changed = { ...now.definition, ...readOptions(options, expectVm(now)) }
       const definition = withBackup(withRunOptions(changed, options), backup)
-      const tags = tagsOf(options) ?? now.tags
-      expectValidGuest({ ...now, definition, tags }, context)
+      const tags = admitGuest({ ...now, definition }, options, context)
       return { definition, keys: vmKeys(now, definition), tags }
     })
     const notes = [...sizeNotes(options), ...await volumeNotes(expectVm(row), options, context)]
@@ -103,6 +109,7 @@ export const definitionAsks: Asks = {
     for (const vm of vms) expectNoReplica(vm)
     for (const vm of vms) expectStopped(vm, view)
     expectUnused(vms, view)
+    expectOpen(vms, context)
     const notes = await undefine(vms, context)
     return vms.map(({ name }, index) => ({ name, state: 'undefined', note: notes[index] ?? '' }))
   }, WRITE_GUESTS)

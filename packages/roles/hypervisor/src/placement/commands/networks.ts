@@ -5,6 +5,7 @@ import * as z from 'zod'
 import { NETWORK_KIND, type Network, readNetwork, subnetText } from '../../shared/network.ts'
 import { numberOf } from '../../shared/subnet.ts'
 import { declared } from '../../shared/vm.ts'
+import { expectOpen } from '../checks/admin-only.ts'
 import { checkNetwork, guestsIn } from '../checks/networks.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'
 import { type Asks, type Commands, refuse, WRITE_ONE } from './asks.ts'
@@ -128,6 +129,7 @@ export const networkAsks: Asks = {
             .join(', ') + (guests.length > 5 ? ' and others' : '')
         throw new Error(`${guests.length} guests use the network ${name}: ${some}. Nothing was changed`)
       }
+      expectOpen([network], context)
       const row = context.view.rows.get(network.id)
       if (row !== undefined) await context.resources.remove(row)
       return { name, state: 'removed' }

@@ -4,6 +4,7 @@ import { hasDisks, isMoving, isPlaced, keepsDisks, moveOf, movesTo } from '@hive
 import { defineAsk, parseDuration } from '@hivemind/role'
 import * as z from 'zod'
 import type { Vm } from '../../shared/vm.ts'
+import { expectOpen } from '../checks/admin-only.ts'
 import { leadersOf } from '../cluster/groups.ts'
 import { findVms, guestNames, rowsOf } from '../cluster/lookup.ts'
 import { expectNoPendingJob } from '../cluster/replicas.ts'
@@ -68,8 +69,11 @@ const orderAsk = (prepare: (view: PlacementView) => Order): PlacementAsk =>
 
 const confirmation = z.array(z.string().max(128)).max(10_000).default([])
 
-/** A command that deletes data must repeat the names of the guests in `--name`. */
-function checkConfirmed (vms: readonly Vm[], confirmed: readonly string[], command: string): void {
+/** A command that deletes data must have the right to, and repeat the names of the guests in `--name`. */
+function checkWipe (
+  vms: readonly Vm[], confirmed: readonly string[], command: string, context: PlacementAskContext
+): void {
+  expectOpen(vms, context)
   const missing = vms.filter(vm => hasDisks(vm) && !confirmed.includes(vm.name)).map(({ name }) => name)
   if (missing.length === 0) return
   const names = missing.slice(0, 10).join(',')
@@ -99,7 +103,7 @@ export const orderAsks: Asks = {
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
   }), ({ name, ...input }, context) => executeOrder(input, context, (_, vms) => {
-    checkConfirmed(vms, name, 'provision')
+    checkWipe(vms, name, 'provision', context)
     return provision
   }), WRITE_GUESTS),
   'vm-deprovision': defineAsk(z.strictObject({
@@ -107,7 +111,7 @@ export const orderAsks: Asks = {
     ...waitOptions
   }), ({ name, ...input }, context) => executeOrder(input, context, (view, vms) => {
     for (const vm of vms) if (isPlaced(vm)) expectStopped(vm, view)
-    checkConfirmed(vms, name, 'deprovision')
+    checkWipe(vms, name, 'deprovision', context)
     return deprovision
   }), WRITE_GUESTS)
 }

@@ -3,7 +3,9 @@
  * up, sends and receives their standbys, enlarges them, and converts them.
  */
 
-import { type BackupJobFact, isPlaced, isValidDisk, moveLabelOf, movesTo, permits } from '@hivemind/contracts'
+import {
+  type BackupJobFact, isPlaced, isStrictlyMarked, isValidDisk, moveLabelOf, movesTo, permits
+} from '@hivemind/contracts'
 import type { Problem, ResourceRow } from '@hivemind/role'
 import { restoreAdvice } from '../../../shared/advice.ts'
 import { isVolume, readVm, type Vm } from '../../../shared/vm.ts'
@@ -105,7 +107,7 @@ export class NodeVolumes implements Volumes {
       const place = worker.placeOf(vm)
       return {
         file: volumeFile(place), directory: place.directory, sizeMiB: sizeOf(vm), grows: vm.grows,
-        ...vm.copy === undefined && { advice: restoreAdvice(vm) }
+        ...vm.copy === undefined && { advice: restoreAdvice(vm) }, ...isStrictlyMarked(vm) && { isAdminOnly: true }
       }
     }
     const failure = worker?.report.failure ?? ''

@@ -20,6 +20,7 @@ import {
 } from '../../../shared/vm.ts'
 import { resourceNameOf, sizeOf, volumeDefinition } from '../../../shared/volume.ts'
 import { storedCards, vmKeys } from '../../addresses.ts'
+import { importedTags } from '../../checks/admin-only.ts'
 import { resourceProblem } from '../../checks/resources.ts'
 import { expectVm, guestName, rowNamed } from '../../cluster/lookup.ts'
 import { awaitGuests } from '../../guests/order-execution.ts'
@@ -143,7 +144,7 @@ function draftOf (row: ResourceRow, { guest }: Input, view: PlacementView): Repl
   if (old !== undefined && expectVm(old).type !== vm.type) throw refusal(`${name} exists, and is no ${vm.type}`)
   const { wanted, run, backup } = old?.definition ?? definition
   if (vm.type !== 'volume') return { name, parent, tags: row.tags, definition: { ...definition, wanted, run, backup } }
-  const tags = old?.tags ?? (app !== undefined && vm.volumeName.startsWith(`${app}_`) ? { [APPLICATION_TAG]: app } : {})
+  const tags = old?.tags ?? (app !== undefined && vm.volumeName.startsWith(`${app}_`) ? importedTags(app, view) : {})
   return { name, parent, tags, definition: { ...definition, ...old && volumeLike(old, sizeOf(vm)) } }
 }
 

@@ -1,5 +1,6 @@
 /** `hivemind volume restore` and `vm restore-backup`. The deployer restores the volumes of applications. */
 import {
+  ADMIN_ONLY_MARK,
   APPLICATION_TAG,
   adviceText,
   applicationOfVolume,
@@ -28,6 +29,7 @@ import { identifierOf } from '../../../shared/advice.ts'
 import { exposureFields } from '../../../shared/exposure.ts'
 import { declared, isQemuMachine, isReplica, isVolume, type Vm } from '../../../shared/vm.ts'
 import { resourceNameOf, volumeName } from '../../../shared/volume.ts'
+import { expectOpen } from '../../checks/admin-only.ts'
 import { adviceFor, sourcesOf } from '../../cluster/data-sources.ts'
 import { allKept } from '../../cluster/kept-disks.ts'
 import { expectVm, findVm, guestName, rowNamed, rowsOf } from '../../cluster/lookup.ts'
@@ -70,6 +72,7 @@ function checkTargets (names: readonly string[], { view, caller }: PlacementAskC
   const replica = usersOf(new Set(names), view).find(isReplica)
   if (replica !== undefined && !caller.isAdmin)
     throw refusal(`only an admin may restore an external volume of the application ${replica.replica.application}`)
+  expectOpen(names.flatMap(name => rowNamed(name, view) ?? []), { view, caller })
 }
 
 function expectFree (name: string, { view }: PlacementAskContext): void {
@@ -152,7 +155,8 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
     // The copy would belong to no application, so every operator could mount it.
     if (as !== undefined && source?.backup.isAdminOnly === true)
       throw refusal(`${name} is for admins only, and every operator could read a copy of it`)
-    drafts.push({ name: resourceNameOf(as ?? name), tags: old?.tags ?? {}, definition })
+    const tags = old?.tags ?? (source?.backup.isAdminOnly === true ? ADMIN_ONLY_MARK : {})
+    drafts.push({ name: resourceNameOf(as ?? name), tags, definition })
     yield { message: source?.message ?? `${name}: it begins empty` }
     const replaced = as === undefined ? sourcesOf([{ name, app: undefined }], context.view, steadyNow()) : []
     for (const warning of replaced.flatMap(one => newerDataWarnings(one, source?.backup.at)))

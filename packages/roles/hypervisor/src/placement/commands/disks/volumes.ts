@@ -4,6 +4,7 @@ import { coversApp, defineAsk, didYouMean, notFound, type ResourceRow, steadyNow
 import * as z from 'zod'
 import { isProtected, isStandby, isVolume, VM_KIND, type Vm, type Volume } from '../../../shared/vm.ts'
 import { resourceNameOf, SIZE_DEFAULT_MIB, sizeOf, volumeDefinition, volumeName } from '../../../shared/volume.ts'
+import { expectOpen } from '../../checks/admin-only.ts'
 import { applicationProblem } from '../../checks/applications.ts'
 import { resourceProblem } from '../../checks/resources.ts'
 import { expectUnused } from '../../checks/volumes.ts'
@@ -129,6 +130,7 @@ export const volumeAsks: Asks = {
           refuse(`the volume ${name} has ${sizeText(realMiB)} in the storage ${present.storage}, and can only grow`)
         refuse(resourceProblem({ ...now, definition }, context.view))
         if (!context.caller.isAdmin) refuse(applicationProblem({ ...now, definition }, context.view))
+        expectOpen([now], context)
         return { definition }
       })
       return { name, state: version === before ? 'unchanged' : 'changed', notes }
@@ -158,6 +160,7 @@ export const volumeAsks: Asks = {
       const { view } = context
       const volume = findVolume(name, view)
       expectUnused([volume], view)
+      expectOpen([volume], context)
       const [note = ''] = await undefine([volume], context)
       return { name, state: 'removed', note }
     },

@@ -6,6 +6,7 @@ import { chmodSync, chownSync, existsSync, readdirSync, renameSync, statSync } f
 import { rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { isMarked } from '@hivemind/contracts'
 import { run } from '@hivemind/system'
 import { sizeOf } from '../../../../shared/volume.ts'
 import { DisksBusyError, type VolumeFile } from '../../../driver.ts'
@@ -67,9 +68,13 @@ export async function mountVolume (
   return point
 }
 
-export function findVolume ({ volume }: Guest, name: string): VolumeFile {
+/** A guest may have named a volume before that existed, so its right to it is checked at each use. */
+export function findVolume ({ vm, volume }: Guest, name: string): VolumeFile {
   if (volume === undefined) throw new Error('this node has no volumes')
-  return volume(name)
+  const found = volume(name)
+  if (found.isAdminOnly === true && vm.replica === undefined && !isMarked(vm))
+    throw new Error(`the volume ${name} is admin-only, and no admin has given it to ${vm.name}`)
+  return found
 }
 
 async function awaitVolume (guest: Guest, name: string): Promise<VolumeFile> {

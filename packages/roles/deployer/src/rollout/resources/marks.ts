@@ -1,0 +1,83 @@
+/** Keeps the admin-only marks of an application's volumes and networks up to date, and reports doubtful ones. Pure. */
+import { isDeepStrictEqual } from 'node:util'
+import {
+  ADMIN_ONLY_MARK, ADMIN_ONLY_TAG, GUEST_KINDS, HANDED_OVER_TAG, isStrictlyMarked, LENIENT_MARK, lifeOf, membershipOf
+} from '@hivemind/contracts'
+import type { Problem, ResourceRow } from '@hivemind/role'
+import {
+  admitCommand, handOverCommand, hasLeftClosedVolumes, isAdminOnly, isAmong, isTrusted, isVouchedFor, labelOf, lenderOf,
+  partsIn, strangersIn
+} from '../../state/ownership.ts'
+import { volumesOf } from '../../state/preview-volumes.ts'
+import type { Snapshot } from '../../state/snapshot.ts'
+import { change, type Operation, type Planned } from '../model/operations.ts'
+import type { RolloutState } from '../model/rollout-state.ts'
+
+export interface MarksPlan extends Planned { readonly problems: readonly Problem[] }
+
+export function planMarks (rollout: RolloutState): MarksPlan {
+  const { name: app, snapshot } = rollout
+  const networks = snapshot.ownedBy(app, GUEST_KINDS.network)
+  const volumes = volumesOf(app, snapshot).filter(row => membershipOf(lifeOf(row)) === undefined)
+  if (!isAdminOnly(rollout) && !hasLeftClosedVolumes(app, snapshot))
+    return { operations: open(networks, volumes, rollout), problems: [] }
+  const own = [...networks, ...volumes]
+  const trusted = own.filter(row => isTrusted(row, app, snapshot))
+  const external = partsIn(app, ['serving', 'wanted'], snapshot)
+    .flatMap(({ kind, name, isExternal }) => isExternal ? snapshot.find(kind, name) ?? [] : [])
+    .filter(row => row.kind === GUEST_KINDS.guest && lenderOf(row, snapshot) === undefined)
+  const closed = [...new Set([...trusted, ...external])]
+  const doubtful = [...networks.filter(row => !isVouchedFor(row)), ...volumes.filter(row => !closed.includes(row))]
+  const strangers = new Map([...own, ...external]
+    .flatMap(row => strangersIn(row, snapshot).map(guest => [guest, row] as const)))
+  return {
+    operations: closed.flatMap(row => close(row, snapshot)),
+    problems: [
+      ...doubtful.map(row => doubtfulProblem(row, app)),
+      ...[...strangers].map(([guest, row]) => strangerProblem(guest, row, app))
+    ]
+  }
+}
+
+const retag = (row: ResourceRow, tags: ResourceRow['tags'], reason: string): Operation[] =>
+  isDeepStrictEqual({ ...row.tags }, tags) ? [] : [change(row, { tags }, reason)]
+
+function close (row: ResourceRow, snapshot: Snapshot): Operation[] {
+  if (isStrictlyMarked(row)) return []
+  const mark = row.kind === GUEST_KINDS.guest && strangersIn(row, snapshot).length > 0 ? LENIENT_MARK : ADMIN_ONLY_MARK
+  return retag(row, { ...row.tags, ...mark }, 'its application is admin-only')
+}
+
+/**
+ * A volume opens when a release that mounts it serves, which only an admin can have ordered. An admin's word for its
+ * content ends earlier, as soon as such a release may write to it.
+ */
+function open (
+  networks: readonly ResourceRow[], volumes: readonly ResourceRow[], { name, snapshot }: RolloutState
+): Operation[] {
+  const [serving, wanted] = [partsIn(name, ['serving'], snapshot), partsIn(name, ['wanted'], snapshot)]
+  return [
+    ...networks.flatMap(row => untag(row, [ADMIN_ONLY_TAG])),
+    ...volumes.flatMap(row => {
+      if (isAmong(serving, row)) return untag(row, [ADMIN_ONLY_TAG, HANDED_OVER_TAG])
+      return isAmong(wanted, row) ? untag(row, [HANDED_OVER_TAG]) : []
+    })
+  ]
+}
+
+function untag (row: ResourceRow, names: readonly string[]): Operation[] {
+  const tags = Object.fromEntries(Object.entries(row.tags).filter(([name]) => !names.includes(name)))
+  return retag(row, tags, 'its application is open to operators')
+}
+
+const doubtfulProblem = (row: ResourceRow, app: string): Problem => ({
+  type: 'owner-unconfirmed', object: labelOf(row), severity: 'warning', adminOnly: true,
+  cause: `${row.name} has the tag of the admin-only application ${app}, but an operator may have prepared it`,
+  remedy: `Remove it, or check it and hand it over: ${handOverCommand(row, app)}`
+})
+
+const strangerProblem = (guest: ResourceRow, part: ResourceRow, app: string): Problem => ({
+  type: 'guest-unconfirmed', object: labelOf(guest), severity: 'warning', adminOnly: true,
+  cause: `${guest.name} has ${labelOf(part)} of the admin-only application ${app}, and no admin has confirmed that`,
+  remedy: `Remove the guest, or check it and confirm it: ${admitCommand(guest)}`
+})
