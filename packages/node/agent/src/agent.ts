@@ -30,7 +30,7 @@ import { type BootstrappedNode, bootstrap, persistMembership } from './runtime/b
 import { Runtime } from './runtime/runtime.ts'
 import { SecretService } from './secrets/service.ts'
 import { readSettings, type Settings } from './settings.ts'
-import { closeAll, closeStorage, isFrozen, recordRemoval, SHUTDOWN_MS } from './shutdown.ts'
+import { closeAll, closeStorage, isFrozen, isRemoval, recordRemoval, SHUTDOWN_MS, stopRoles } from './shutdown.ts'
 import type { LocalNode } from './status/local-node.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
 import { openStorage, type Storage, writeCommitted } from './storage/startup-recovery.ts'
@@ -233,7 +233,7 @@ export class Agent {
     })
   }
 
-  async #close (hasLeft = false): Promise<void> {
+  async #close (): Promise<void> {
     const { directory, log, switches, storage } = this.#parts
     await closeAll(log, [
       ['socket of hivemind-lite', () => this.#lite.stop()],
@@ -242,7 +242,7 @@ export class Agent {
       ['monitor', () => this.#monitor.stop()],
       ['disk stamp', () => this.#diskStamp.stop()],
       ['usage', () => this.#usage.stop()],
-      ['roles', () => { this.#secrets.stop(); return this.#roles.stop(hasLeft ? 'removed' : 'stopping') }],
+      ['roles', () => { this.#secrets.stop(); return this.#roles.stop('stopping') }],
       ['processes', () => this.#processes.stop()],
       ['network and kernel', () => this.#runtime.stop()],
       ['commit index', () => writeCommitted(storage, this.#runtime.appliedIndex.value)],
@@ -301,7 +301,7 @@ export class Agent {
 
   /**
    * Connections close before anything is written, since a disk may be slow. A node that is no member runs no processes
-   * for the cluster.
+   * for the cluster. Its roles end first, because they would start their programs again.
    */
   async #closeAfterRemoval (effect: Effect & { type: 'fence' }): Promise<void> {
     const { error, rejoin, avoid = [], quarantine } = effect
@@ -312,13 +312,16 @@ export class Agent {
     recordRemoval(effect, this.#parts.directory, this.#parts.log, this.#secrets)
     this.isQuarantined = quarantine === 'now'
     if (rejoin !== undefined) this.rejoins = { peers: rejoin, avoid }
+    clearTimeout(deadline)
+    await stopRoles(this.#parts.log, () => this.#roles.stop(isRemoval(error) ? 'removed' : 'stopping'))
+    deadline = endAfter(SHUTDOWN_MS.endProcesses)
     try {
       await this.#processes.endAll()
     } finally {
       clearTimeout(deadline)
       const isUrgent = rejoin === undefined && !this.isQuarantined && !hasLeft
       deadline = endAfter(isUrgent ? SHUTDOWN_MS.close : SHUTDOWN_MS.closeFully)
-      await this.#close(hasLeft)
+      await this.#close()
     }
     clearTimeout(deadline)
     this.#ended(hasLeft ? EXIT.ok : error.exit)

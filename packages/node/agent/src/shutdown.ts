@@ -1,6 +1,7 @@
 /** The steps of a shutdown: closing the parts of an agent in order, and recording why the cluster has fenced it. */
 import { utimes } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
+import type { ErrorDetails } from '@hivemind/base'
 import type { Effect } from '@hivemind/kernel'
 import type { Logger } from './os/logging.ts'
 import { printError } from './os/process-exit.ts'
@@ -14,12 +15,11 @@ export const SHUTDOWN_MS = {
   /** Time to close all connections of an agent that must stop. With a frozen disk, the longer limit applies. */
   disconnect: 500,
   disconnectFrozen: 3_000,
-  /** For a removed agent to stop its processes, and then to close. */
+  /** For a removed agent to release its roles, to stop its processes, and then to close. */
+  releaseRoles: 25_000,
   endProcesses: 7_000,
   close: 1_000,
-  /**
-   * Time to close for a node that rejoins, which may wait for a slow disk, or that has left, whose roles must clean up.
-   */
+  /** Time to close for a node that rejoins or has left, which may wait for a slow disk. */
   closeFully: 30_000
 } as const
 
@@ -45,6 +45,11 @@ export async function closeAll (log: Logger, parts: readonly Part[]): Promise<vo
   }
 }
 
+/** Neither a role that fails nor one that hangs may keep a fenced node from ending its processes. */
+export async function stopRoles (log: Logger, stop: () => Promise<void>): Promise<void> {
+  await Promise.race([closeAll(log, [['roles', stop]]), delay(SHUTDOWN_MS.releaseRoles, undefined, { ref: false })])
+}
+
 /** The database closes last, because it holds the lock of the directory. */
 export async function closeStorage (directory: DataDirectory, { wal, db }: Storage): Promise<void> {
   try {
@@ -55,14 +60,18 @@ export async function closeStorage (directory: DataDirectory, { wal, db }: Stora
   }
 }
 
+/** Whether a fenced node is out for good. Any other may return with its identity. */
+export const isRemoval = ({ code }: Pick<ErrorDetails, 'code'>): boolean =>
+  code === 'HIVE_MEMBER_LEFT' || code === 'HIVE_MEMBER_CUT'
+
 /** Save and log why the cluster no longer accepts this node, with the marks that its next start needs. */
 export function recordRemoval (
   { error, laterBoot, rejoin, quarantine }: Effect & { type: 'fence' },
-  directory: DataDirectory, log: Logger, secrets: Pick<SecretService, 'forgetIfRemoved'>
+  directory: DataDirectory, log: Logger, secrets: Pick<SecretService, 'forgetKeys'>
 ): void {
   if (laterBoot !== undefined) directory.skipBoots(laterBoot)
   if (quarantine !== undefined) writeQuarantine(directory, error)
-  secrets.forgetIfRemoved(error)
+  if (isRemoval(error)) secrets.forgetKeys()
   if (rejoin !== undefined) {
     log.warn({ code: error.code, peers: rejoin }, `${error.message}; the node archives its state and rejoins`)
   } else {

@@ -181,8 +181,8 @@ class RoleMain {
     this.#send({ type: 'acted', id, outcome, result: result as (FromRole & { type: 'acted' })['result'], problem })
   }
 
-  async #revoke ({ reason, after }: FromAgent & { type: 'revoke' }): Promise<void> {
-    await this.#runner?.revoke(reason, after)
+  async #revoke ({ reason, after, isNodeRemoved }: FromAgent & { type: 'revoke' }): Promise<void> {
+    await this.#runner?.revoke(reason, after, isNodeRemoved)
     this.#send({ type: 'revoked' })
   }
 }

@@ -64,7 +64,9 @@ export class Roles {
   readonly reports: RoleReports
   /** Since when the process of a role is stopping. The next process of a role starts when the last one has exited. */
   readonly #stopping = new Map<string, number>()
+  readonly #removals = new Set<Promise<void>>()
   #stopped = false
+  #isNodeRemoved = false
 
   constructor (node: RolesOptions) {
     this.#node = node
@@ -130,7 +132,8 @@ export class Roles {
         this.#supervisors.set(role.id, new RoleSupervisor(this.#supervisorOptions(role.id), desired))
     }
     for (const name of new Set([...this.#supervisors.keys(), ...this.#footprint.roles])) {
-      if (fenceOf(control, name, self.id) === null && !this.#stopping.has(name)) void this.#remove(name, control)
+      if (fenceOf(control, name, self.id) === null && !this.#stopping.has(name))
+        this.#beginRemoval(name, lossReason(control, name, self.id))
     }
     this.#held.publishEnded((role, fence) => this.#supervisors.has(role) || this.#stopping.has(role) ||
       fenceOf(control, role, this.#node.self.id) === fence)
@@ -140,11 +143,15 @@ export class Roles {
     this.#rollingUpdate.reconcile(control.roles.values(), role => this.#supervisors.get(role))
   }
 
+  #beginRemoval (name: string, reason: ReleaseReason): void {
+    const removal = this.#remove(name, reason).finally(() => this.#removals.delete(removal))
+    this.#removals.add(removal)
+  }
+
   /** The node does not hold a role any more. */
-  async #remove (name: string, control: Readonly<Control>): Promise<void> {
+  async #remove (name: string, reason: ReleaseReason): Promise<void> {
     const supervisor = this.#supervisors.get(name)
-    const reason = lossReason(control, name, this.#node.self.id)
-    if (!control.roles.has(name)) supervisor?.forget()
+    if (!this.#node.control().roles.has(name)) supervisor?.forget()
     this.#secrets.forget(name)
     this.#supervisors.delete(name)
     this.#stopping.set(name, performance.now())
@@ -205,14 +212,25 @@ export class Roles {
     throw new HivemindError(roleErrorOf('HIVE_ROLE_DECLINED', message))
   }
 
+  /** @param reason - `removed` if the node is out of the cluster for good, so that every role must clean up */
   async stop (reason: 'stopping' | 'removed' = 'stopping'): Promise<void> {
+    if (this.#stopped) return
     this.#stopped = true
     clearInterval(this.#timer)
     this.#tasks.stop()
     this.code.stop()
     this.#standby.stop()
-    await Promise.all([...this.#supervisors.values()].map(supervisor => supervisor.stop(reason)))
+    if (reason === 'removed') await this.#removeAll()
+    else await Promise.all([...this.#supervisors.values()].map(supervisor => supervisor.stop(reason)))
     await this.#footprint.stop()
+  }
+
+  /** A node that was away learns of its removal from a refusal, while its state still grants it the roles. */
+  async #removeAll (): Promise<void> {
+    this.#isNodeRemoved = true
+    for (const name of new Set([...this.#supervisors.keys(), ...this.#footprint.allRoles]))
+      if (!this.#stopping.has(name)) this.#beginRemoval(name, 'removed')
+    await Promise.all(this.#removals)
   }
 
   /**
@@ -232,6 +250,7 @@ export class Roles {
     const { self, log, audit, request, topics, broadcasts, now, quietMs } = this.#node
     return {
       self, log, audit, request, topics, broadcasts, now, quietMs, answer: this.#requests.answer,
+      isNodeRemoved: () => this.#isNodeRemoved || this.#node.control().tombstones.has(self.id),
       begins: (role: Role, fence: Index) => this.#footprint.begin(role, fence),
       publish: (topic: string, facts: Readonly<Record<string, unknown>>) => this.#footprint.publish(role, topic, facts),
       main: this.#main, directory: this.#directory(role),

@@ -1,5 +1,4 @@
 /** The part of the agent that handles secrets: keeps the keys of a voter, and finds a voter for everything else. */
-import type { ErrorDetails } from '@hivemind/base'
 import { clusterStatus, isDegraded } from '@hivemind/kernel'
 import { AuditLog } from '../audit/audit-log.ts'
 import type { VoterAccess } from '../calls/peer-calls.ts'
@@ -7,9 +6,6 @@ import type { AgentContext } from '../runtime/runtime.ts'
 import { type KeyDirectory, Keyring } from './keyring.ts'
 import { Secrets } from './secrets.ts'
 import { type AskVoter, connectVoters } from './voter-requests.ts'
-
-/** Errors after which this node does not come back as the same member. */
-const REMOVED: ReadonlySet<string> = new Set(['HIVE_MEMBER_LEFT', 'HIVE_MEMBER_CUT'])
 
 export class SecretService {
   readonly ask: AskVoter
@@ -54,9 +50,7 @@ export class SecretService {
   async handOver (): Promise<void> { await this.#secrets.keys.leave() }
 
   /** Delete the keys of a node that is no member any more. */
-  forgetIfRemoved ({ code }: Pick<ErrorDetails, 'code'>): void {
-    if (REMOVED.has(code)) this.#keyring.clear()
-  }
+  forgetKeys (): void { this.#keyring.clear() }
 
   stop (): void {
     this.#secrets.keys.stop()

@@ -17,8 +17,8 @@ import type { StateTracker } from '../state/state-tracker.ts'
 import { type Ask, broadcastsOf, type Receive } from './asks.ts'
 import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
 import {
-  type Action, type AnyAction, manifestAction, type Release, 
-  type ReleaseDetails, type ReleaseReason, type ResourceVerdict,type ResourceWrite, releaseOf, runAction, type Sleep, sleepOf
+  type Action, type AnyAction, manifestAction, type Release, type ReleaseDetails, type ReleaseReason,
+  type ResourceVerdict, type ResourceWrite, releaseOf, runAction, type Sleep, sleepOf
 } from './hooks.ts'
 import { type Program, type ProgramInput, separatePrograms } from './program.ts'
 import { type Interval, LAST_RUN_KIND, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'

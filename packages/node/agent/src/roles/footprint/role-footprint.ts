@@ -58,10 +58,11 @@ export class RoleFootprint {
     this.#isCurrent = true
   }
 
-  /** Roles that have something here, or must clean up now. Empty until the node has caught up. */
-  get roles (): readonly string[] {
-    return this.#isCurrent ? [...this.#programs.roles, ...this.#facts.roles, ...this.#cleanups.due()] : []
-  }
+  /** Roles that have something here, or must clean up now. */
+  get allRoles (): readonly string[] { return [...this.#programs.roles, ...this.#facts.roles, ...this.#cleanups.due()] }
+
+  /** The same, but empty until the node has caught up. */
+  get roles (): readonly string[] { return this.#isCurrent ? this.allRoles : [] }
 
   /** @returns which limit the observations exceed, or null */
   observe (role: string, seen: Readonly<Record<string, unknown>>): string | null {
@@ -154,7 +155,7 @@ export async function cleanUp (
             process.send(rows)
             rows = updates.next(control, topics, role.watches)
           }
-          return process.revoke(reason, fence)
+          return process.revoke(reason, fence, options.isNodeRemoved?.())
         }
         case 'unfit': return resolve(`${message.refusal.code}: ${message.refusal.message}`)
         case 'revoked': return resolve(null)

@@ -183,9 +183,9 @@ export class RoleProcess {
    *
    * @param after - the fence of an earlier process that did not clean up
    */
-  revoke (reason: ReleaseReason, after?: number): void {
+  revoke (reason: ReleaseReason, after?: number, isNodeRemoved = false): void {
     this.#revokedFor = reason
-    this.send({ type: 'revoke', reason, ...after === undefined ? {} : { after } })
+    this.send({ type: 'revoke', reason, ...after !== undefined && { after }, ...isNodeRemoved && { isNodeRemoved } })
     const timeoutMs = ROLE_TIMES.revokeMs + this.#releaseMs
     this.#revokeTimer = setTimeout(() => this.kill('it did not stop when it was revoked'), timeoutMs).unref()
   }

@@ -360,7 +360,7 @@ export class RoleSupervisor {
     this.#state.forget()
     this.#progress.ready = false
     this.#messages.proposals.sent(Infinity)
-    process.revoke(reason, fence ?? undefined)
+    process.revoke(reason, fence ?? undefined, this.#options.isNodeRemoved?.())
   }
 
   #receive (message: FromRole): void {

@@ -205,8 +205,9 @@ export const agentReset = defineCommand({
   name: 'agent reset',
   about: 'Make the data directory of a stopped agent ready for a new node, and keep the disks of guests.',
   details: 'Identity, settings and log move to archive/ in the data directory; nothing is deleted. What roles have ' +
-    'stored stays, and guests go on. Then use hivemind join, init or backup restore. The cluster is not told: if ' +
-    'the node is still a member, join with --replace NAME.',
+    'stored stays, and guests go on. Managed processes and the programs of roles, such as sshd and nginx, are stopped. ' +
+    'Then use hivemind join, init or backup restore. The cluster is not told: if the node is still a member, join ' +
+    'with --replace NAME.',
   examples: ['hivemind agent reset', 'hivemind agent reset --data-dir ./b --yes'],
   operands: [],
   isLocal: true,
@@ -217,11 +218,12 @@ export const agentReset = defineCommand({
     const names = MEMBER_FILES.filter(name => existsSync(join(dataDir, name)))
     const archive = names.length === 0 ? null : join(dataDir, newArchive())
     if (archive !== null) {
-      await confirm(context, options.yes, 'reset', `give up the identity and the log in ${dataDir}`)
+      await confirm(context, options.yes, 'reset', `give up the identity and the log in ${dataDir}, and stop its processes`)
       expectStopped(dataDir)
       mkdirSync(join(archive, 'roles'), { recursive: true, mode: 0o700 })
       for (const name of names) renameDurably(join(dataDir, name), join(archive, name))
     }
+    await stopOrphans(context, dataDir)
     context.output.show({
       kind: 'AgentReset', item: { dataDir, archive },
       text: () => archive === null ? `${dataDir} belongs to no node` : `moved identity, settings and log to ${archive}`
@@ -229,6 +231,14 @@ export const agentReset = defineCommand({
     return EXIT.ok
   }
 })
+
+/** Programs outlive their agent. Without a cluster, an ssh proxy would admit the users that it knew for ever. */
+async function stopOrphans (context: Context, directory: string): Promise<void> {
+  if (!existsSync(join(directory, 'processes'))) return
+  const { stopped, running } = await runOffline<StoppedProcesses>(context, { type: 'processes-stop', directory })
+  if (stopped.length > 0) context.progress.done(`processes stopped: ${stopped.length}`)
+  for (const pid of running) context.progress.print(`warning: the process with pid ${pid} still runs: end it yourself`)
+}
 
 function expectStopped (dataDir: string): void {
   const pid = runningPid(dataDir)

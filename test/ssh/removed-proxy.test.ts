@@ -1,0 +1,82 @@
+/**
+ * Goal: a proxy that is out of its cluster serves nobody, because it would never learn that a user is disabled.
+ * Method: real agents with sshd, each of which ends its membership in another way while a user is connected.
+ *
+ * Roles: ssh-proxy.
+ */
+import { execFileSync } from 'node:child_process'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { userInfo } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
+import { Client, serveEcho } from './ssh-clients.ts'
+
+const skip = !['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh'
+const account = process.getuid?.() === 0 ? 'nobody' : userInfo().username
+
+/** While the node waits for the end of this program, a role that still worked could start its own again. */
+const SLOW_ROLE = `import { defineRole } from '@hivemind/role'
+import * as z from 'zod'
+export const role = defineRole({
+  name: 'slow', version: '1.0.0', holders: 'every', degraded: 'continue', config: z.object({}), select: () => null,
+  processes: {
+    server: { lifetime: 'role', outlives: ['stopping'], command: ['/bin/sh', '-c', 'trap "sleep 4" TERM; sleep 999'] }
+  },
+  reconcile: async (_view, context) => { await context.process('server').start() }
+})
+`
+
+type Type = (node: string, line: string) => Promise<string>
+
+const ENDS: Readonly<Record<string, (type: Type, fleet: Fleet) => Promise<void>>> = {
+  async 'is removed' (type, fleet) {
+    await type('a', 'node remove b --yes')
+    await until('the end of its agent', async () => !isAlive(fleet.agent('b').pid))
+  },
+  async 'learns of its removal at its next start' (type, fleet) {
+    await fleet.kill('b')
+    await type('a', 'node remove b --yes')
+    await fleet.runToEnd('b')
+  },
+  async 'is reset' (type, fleet) {
+    await fleet.kill('b')
+    await type('b', 'agent reset --yes')
+  }
+}
+
+for (const [title, end] of Object.entries(ENDS)) {
+  t.test(`a proxy that ${title} ends its sessions and closes its port`, { skip }, async t => {
+    const fleet = new Fleet()
+    t.teardown(async () => {
+      await fleet.run('b', ['agent', 'stop', '--processes'])
+      await fleet.stop()
+    })
+    const type: Type = async (node, line) =>
+      expectOk(await fleet.run(node, [...line.split(' '), '--timeout', '60s'])).stdout
+    await fleet.init('a')
+    await fleet.join('b', 'a')
+    const [target, port] = [`127.0.0.1:${(await serveEcho()).port}`, await freePort()]
+    const settings = JSON.stringify({ port, address: '127.0.0.1', targets: [target] })
+    await type('a', `role enable ssh-proxy --on b --config ${settings}`)
+    writeFileSync(join(fleet.directory, 'slow.ts'), SLOW_ROLE)
+    await type('a', `role enable ${join(fleet.directory, 'slow.ts')} --on b`)
+    const key = join(fleet.directory, 'ada.key')
+    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key])
+    await until('the role accounts', async () => await type('a', 'user list -o json'))
+    expectOk(await fleet.run('a', ['user', 'add', 'ada', readFileSync(`${key}.pub`, 'utf8')]))
+    await until('the user on the proxy', async () => /"state": ?"synced"/.test(await type('a', 'user sync --json')))
+    const connect = (): Client => {
+      const client = new Client(['-i', key, '-p', String(port), '-W', target, `${account}@127.0.0.1`])
+      t.teardown(() => { client.child.kill() })
+      return client
+    }
+    const session = connect()
+    await session.echo('before')
+
+    await end(type, fleet)
+    await t.rejects(connect().echo('after'), /Connection refused/)
+    await t.rejects(session.echo('after'), /ssh has ended/)
+  })
+}
