@@ -27,7 +27,7 @@ import type { BaseServices, NodeServices } from './guests/services.ts'
 import { ImageStore } from './images/image-store.ts'
 import { NodeLogs } from './logs/node-logs.ts'
 import { guestMetrics, replicaMetrics } from './metrics.ts'
-import { saveSettings } from './power/shut-down.ts'
+import { saveSettings, shutDownReplicas } from './power/shut-down.ts'
 import { driverProblems, fullStorageProblems, hypervisorProblems } from './problems.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
 import type { View } from './view.ts'
@@ -124,6 +124,7 @@ export class Hypervisor {
     if (isNew) await this.#begin(view, context)
     const { guests, volumes } = expectStarted(this.#run)
     this.#serveFiles(context)
+    void this.#transfer.refreshKey() // A change of the secret leads here too.
     if (isNew || view.here !== context.before?.here) {
       volumes.update(this.#vms)
       await this.#memory.adjust() // This comes first, so that a starting guest with a limit finds its memory free.
@@ -226,10 +227,18 @@ export class Hypervisor {
     this.#facts.schedule()
   }
 
-  /** The role is removed from this node. Running guests continue, and keep their networks. */
-  async leave (context: HypervisorContext): Promise<void> {
+  /**
+   * The role is removed from this node. Running guests continue, and keep their networks. But if the node is out of the
+   * cluster, its replicas shut down: others take their place, and nobody could ever update or stop them.
+   */
+  async leave (context: HypervisorContext, isNodeRemoved: boolean): Promise<void> {
     this.#lastContext = context
-    await this.#networks.leave()
+    if (!isNodeRemoved) return await this.#networks.leave()
+    await this.#guests?.ended() // A worker may still be starting its guest.
+    const replicas = await shutDownReplicas()
+    for (const { name, problem } of replicas.values())
+      context.log('warn', `replica ${name} ends, since this node was removed${problem === '' ? '' : `: ${problem}`}`)
+    await this.#networks.leave([...replicas.keys()])
   }
 
   #serveFiles ({ view: { addresses: [address] }, config }: HypervisorContext): void {

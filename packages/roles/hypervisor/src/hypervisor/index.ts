@@ -90,7 +90,10 @@ export const role = defineRole({
   ],
   track: trackView,
   reconcile: async (view, context) => await hypervisor.reconcile(view, context),
-  release: async (reason, context) => { if (reason === 'removed') await hypervisor.leave(context) },
+  async release (reason, context, { isNodeRemoved }) {
+    if (reason === 'removed') await hypervisor.leave(context, isNodeRemoved)
+  },
+  releaseMs: 20_000,
   problems: context => hypervisor.problems(context),
   metrics: () => hypervisor.metrics(),
   asks: {

@@ -51,7 +51,7 @@ export class Placement {
   }
 
   async reconcile (view: PlacementView, context: PlacementContext): Promise<void> {
-    this.#transferSecret.ensure(context)
+    this.#transferSecret.ensure(view, context)
     if (context.degraded) return
     const problem = await scorers.load(context.config.scorer)
     const assigned = this.#addresses.assign(view)

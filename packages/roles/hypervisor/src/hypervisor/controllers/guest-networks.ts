@@ -123,10 +123,15 @@ export class GuestNetworks {
     return [...new Set(this.running.flatMap(({ networks }) => networks.map(({ network }) => network)))]
   }
 
-  /** The port of a guest outlasts the guest by some moments, and would keep its network on this node for good. */
-  async leave (): Promise<void> {
+  /**
+   * The port of a guest outlasts the guest by some moments, and would keep its network on this node for good.
+   *
+   * @param ended - ids of guests that were shut down without their workers
+   */
+  async leave (ended: readonly string[] = []): Promise<void> {
     const guests = this.#sources.guests()
     try {
+      await Promise.all(ended.map(async id => await this.node.detach({ id })))
       if (guests !== null)
         await this.node.keepOnly(() => [...guests.all].flatMap(({ id, fact }) => fact?.state === 'stopped' ? [] : id))
     } finally { await this.node.leave() }

@@ -1,7 +1,7 @@
 /**
- * Shuts down all guests of a node whose agent has stopped. This needs neither the log nor a quorum, and changes no
- * order, so the next agent starts the guests again. No agent can supply the role's settings then, so the role saves
- * them in a file of its working directory.
+ * Shuts down all guests of a node whose agent has stopped, or the replicas of a node that was removed. This needs
+ * neither the log nor a quorum, and changes no order and no disk, so the next agent starts the guests again. No
+ * agent can supply the role's settings then, so the role saves them in a file of its working directory.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ import { type Config, config } from '../config.ts'
 import { sharedCgroupOf } from '../drivers/container/cgroup-paths.ts'
 import { preferChosenRunc } from '../drivers/container/runc.ts'
 import { Drivers } from '../drivers/drivers.ts'
-import { GuestFile } from '../guests/record.ts'
+import { GuestFile, type GuestRecord } from '../guests/record.ts'
 import { ShutdownRequests } from '../guests/shutdown.ts'
 import { removeGroup } from '../os/cgroups.ts'
 import { Directories } from '../os/directories.ts'
@@ -24,12 +24,24 @@ const POLL_MS = 100
  * This is added to the time that a guest has to shut down. A storage that hangs must not keep the node from rebooting.
  */
 const STOP_MS = 120_000
+/** On a removed node, the role has 20 seconds for its replicas and its networks together. */
+const REMOVED_SECONDS_MAX = 10
 
 /** `problem` is empty for a guest that has shut down. */
 export interface Outcome { readonly name: string, readonly problem: string }
 
-/** All guests shut down at once, so this takes as long as the slowest. @returns the guests that were running */
-export async function shutDownGuests (): Promise<readonly Outcome[]> {
+/** @returns the guests that were running */
+export const shutDownGuests = async (): Promise<readonly Outcome[]> =>
+  [...(await shutDownAll(() => true, Infinity)).values()]
+
+/** @returns the replicas that were running, by id */
+export const shutDownReplicas = async (): Promise<ReadonlyMap<string, Outcome>> =>
+  await shutDownAll(({ isReplica }) => isReplica === true, REMOVED_SECONDS_MAX)
+
+/** The chosen guests shut down at once, so this takes as long as the slowest. */
+async function shutDownAll (
+  isChosen: (record: GuestRecord) => boolean, secondsMax: number
+): Promise<ReadonlyMap<string, Outcome>> {
   const { main } = new Directories()
   const guests = join(main, 'guests')
   const ids = existsSync(guests) ? readdirSync(guests) : []
@@ -37,26 +49,27 @@ export async function shutDownGuests (): Promise<readonly Outcome[]> {
   preferChosenRunc()
   const drivers = new Drivers()
   await drivers.import(settings.drivers)
-  const outcomes = await Promise.all(ids.map(async id => {
+  const outcomes = await Promise.all(ids.map(async (id): Promise<Array<[string, Outcome]>> => {
     const file = new GuestFile(join(guests, id))
     let name = id
     try {
       // Skip guests that were never started on this node, such as volumes.
       if (file.present === null || Object.keys(file.present.definition).length === 0) return []
+      if (!isChosen(file.present)) return []
       const { definition, driver, storage } = file.present
       name = file.present.name
       const vm = restoreVm(id, name, { ...definition, driver, storage })
       const disks = join(settings.storages[storage]?.path ?? join(main, 'disks'), id)
-      const seconds = vm.stopSeconds ?? settings.shutdownSeconds
+      const seconds = Math.min(vm.stopSeconds ?? settings.shutdownSeconds, secondsMax)
       const problem = await Promise.race([
         shutDown({ vm, disks, directory: join(guests, id) }, drivers.get(driver), file, seconds),
         delay(seconds * 1_000 + STOP_MS, 'it could not be stopped: does its storage hang?', { ref: false })
       ])
-      return problem === null ? [] : [{ name, problem }]
-    } catch (error) { return [{ name, problem: (error as Error).message }] }
+      return problem === null ? [] : [[id, { name, problem }]]
+    } catch (error) { return [[id, { name, problem: (error as Error).message }]] }
   }))
   removeGroup(sharedCgroupOf(guests))
-  return outcomes.flat()
+  return new Map(outcomes.flat())
 }
 
 /** @returns null if the guest did not run, or else why its end was not clean */

@@ -1,5 +1,6 @@
 /** Exchanges images and disks with other hypervisors, encrypted with a key that only they have. */
 
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import type { Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
@@ -41,6 +42,7 @@ export interface PeerTransferOptions extends ServedFiles {
 const SERVER_PURPOSE = 'files'
 /** Further fetches wait, so that the running ones end sooner. */
 const FETCHES_MAX = 4
+const TICKET_KEYS_BYTES = 48
 
 export class PeerTransfer {
   readonly #node: PeerTransferOptions
@@ -76,8 +78,14 @@ export class PeerTransfer {
     }
   }
 
-  /** Derive the key again, because an admin may have changed the secret. */
-  async refreshKey (): Promise<void> { this.#key = await this.keyFor(SERVER_PURPOSE).catch(() => this.#key) }
+  /** Derive the key of the server again, because the secret may have changed. */
+  async refreshKey (): Promise<void> {
+    if (this.#server === null) return
+    const key = await this.keyFor(SERVER_PURPOSE).catch(() => null)
+    if (key === null || this.#key?.equals(key) === true) return
+    this.#key = key
+    this.#server?.setTicketKeys(randomBytes(TICKET_KEYS_BYTES)) // A resumed TLS session would need no key.
+  }
 
   close (): void {
     this.#wanted = ''
