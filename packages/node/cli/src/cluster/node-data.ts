@@ -1,6 +1,8 @@
 /** Data on a node, such as the disks of guests. It keeps the node from leaving or being removed by mistake. */
 import type { MemberShown } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
+import type { Context } from '@hivemind/command'
+import { ROLE_CLIENTS } from '../generated/role-clients.ts'
 
 const NAMES_SHOWN = 10
 export function listNames (names: readonly string[]): string {
@@ -22,4 +24,16 @@ export function checkNoData ({ name, data = [] }: MemberShown, command: string):
       `hivemind ${command} --force --reason TEXT`,
     exit: 6, status: 409, changed: 'no', retry: 'no'
   })
+}
+
+/** Say what the removal of a node stops there, and what it cannot stop. */
+export async function explainRemoval ({ progress }: Context, member: MemberShown): Promise<void> {
+  const { name, condition, data = [] } = member
+  if (data.length > 0) progress.hint(`the data of ${listNames(data)} stays on its disks`)
+  if (condition === 'unreachable') {
+    return progress.hint(`${name} is unreachable, so its guests and servers may go on with what they last knew. ` +
+      'Switch it off, or run there: hivemind agent stop --guests --processes')
+  }
+  const extensions = await ROLE_CLIENTS.extensionsOf('node remove')
+  for (const note of extensions.flatMap(notesOf => notesOf(member))) progress.hint(note)
 }

@@ -36,6 +36,12 @@ export async function waitForVoterChange (
     `${formatDuration(performance.now() - began)}`)
 }
 
+/** A former voter deletes its keys only if it is running and honest, and a copy of its disk keeps them anyway. */
+export function adviseRotation ({ progress }: Context, formerVoter: string): void {
+  progress.print(`note: ${formerVoter} had the key of the secrets, and may still have it. Make a new one, and keep ` +
+    'its recovery key: hivemind secret rotate')
+}
+
 interface VoterState { readonly raft: 'voter' | 'learner' | 'none', readonly lag: number | null }
 
 /** Null when the agent has no answer now, such as during an election. */

@@ -58,3 +58,20 @@ t.test('node remove refuses a voter before it changes anything, also in a dry ru
     t.same(asked.map(({ route }) => route), ['member-show'], option)
   }
 })
+
+t.test('the dry run of node remove says what an unreachable node keeps running', async t => {
+  const item = member('b', { facts: null, raft: 'none', wanted: 'member', condition: 'unreachable' })
+  const answers: Answers = { ...agentWith('none'), 'member-show': () => ({ item }) }
+  const { err } = await withAgent(t, answers, ['node', 'remove', 'b', '--dry-run'])
+  t.match(err, 'hivemind agent stop --guests --processes')
+})
+
+t.test('the removal and the replacement of a voter ask for a new key of the secrets', async t => {
+  const item = { ...PLACE, member: { id: '12D3Koob', name: 'b' }, by: { id: '12D3Kood', name: 'd' } }
+  const answers: Answers =
+    { ...agentWith('voter'), 'control-plane-remove': () => ({ item }), 'control-plane-replace': () => ({ item }) }
+  for (const words of [['remove', 'b'], ['replace', 'b', 'd']]) {
+    const { err } = await withAgent(t, answers, ['cp', ...words, '--yes', '--detach'])
+    t.match(err, /b had the key of the secrets.*hivemind secret rotate/)
+  }
+})

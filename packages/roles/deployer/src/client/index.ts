@@ -24,7 +24,8 @@ export const client: RoleClient = {
   extends: {
     'why': async () => (await import('./commands/why.ts')).why,
     'backup verify --app': async () => (await import('./commands/restore.ts')).verifyApplication,
-    'access-token create --apps': async () => (await import('./cluster/token-warnings.ts')).checkScope
+    'access-token create --apps': async () => (await import('./cluster/token-warnings.ts')).checkScope,
+    'access-token revoke': async () => (await import('./cluster/leftovers.ts')).fetchLeftovers
   },
   operands: { app: async () => (await import('./names.ts')).normalizeOperands },
   generatedSecrets: /^hivemind-deployer\./

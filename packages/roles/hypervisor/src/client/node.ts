@@ -1,5 +1,5 @@
-/** What `placement` tells `hivemind doctor` and `hivemind node drain --dry-run` about the nodes that run guests. */
-import type { Role } from '@hivemind/api'
+/** What `hivemind doctor`, `node drain --dry-run` and `node remove` say about the nodes that run guests. */
+import type { MemberShown, Role } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import type { DoctorExtension, DrainForecast } from '@hivemind/command/clients'
@@ -24,4 +24,13 @@ export async function forecastDrain (context: Context, node: string): Promise<Dr
     context.progress.hint(`note: it is not known whether its guests fit elsewhere: ${error.message}`)
     return undefined
   }
+}
+
+export function removalNotes ({ name, roles = [], data = [], draining }: MemberShown): readonly string[] {
+  if (!roles.includes('hypervisor')) return []
+  const advice = draining === true ? '' : `; hivemind node drain ${name} would move them first`
+  return [
+    `any replicas on ${name} shut down now${advice}`,
+    ...data.length === 0 ? [] : ['its other guests go on until you run there: hivemind agent stop --guests']
+  ]
 }

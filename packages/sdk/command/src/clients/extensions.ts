@@ -2,7 +2,7 @@
  * The points at which the client of a role takes part in a command of the core. An extension is called whether or not
  * its role is enabled.
  */
-import type { Client, Explanation, Role } from '@hivemind/api'
+import type { Client, Explanation, MemberShown, Role } from '@hivemind/api'
 import type { ExitCode, TokenScope } from '@hivemind/base'
 import type { LogLine } from '@hivemind/contracts'
 import type { RoleSection } from '../configuration/section.ts'
@@ -20,10 +20,14 @@ export interface Extensions {
   readonly 'node drain --dry-run': (context: Context, nodeId: string) => Promise<DrainForecast | undefined>
   /** Wait until a drained node is ready to get work again. */
   readonly 'node drain --undo': (context: Context, nameOrId: string) => Promise<void>
+  /** Tell what a running node stops when it leaves or is removed. */
+  readonly 'node remove': (member: MemberShown) => readonly string[]
   /** Shut down the guests of a node whose agent has stopped. Resolves with the guests that were running. */
   readonly 'agent stop --guests': (dataDir: string) => Promise<readonly StoppedGuest[]>
   /** Throw if the cluster cannot enforce a token that is limited to some applications. Resolves with warnings. */
   readonly 'access-token create --apps': (context: Context, scope: TokenScope) => Promise<readonly string[]>
+  /** Find what a revoked token or a removed person has left in use, in the order in which to remove it. */
+  readonly 'access-token revoke': (client: Client, revoked: RevokedActor) => Promise<readonly Leftover[]>
   /** Do what must be done before the admin discards the old recovery key. */
   readonly 'secret rotate': (context: Context) => Promise<void>
   /** Test the newest backup of an application, and show the result. */
@@ -49,6 +53,18 @@ export interface WhyExtension {
   /** Lines of logs that explain a failure. Resolves with undefined if logs would add nothing to the explanation. */
   readonly loggedErrors?: (context: Context, explanation: Explanation) => Promise<readonly LogLine[] | undefined>
 }
+
+export interface RevokedActor {
+  /** As the log names it: `token:ci`, or `person:ann` for every token of a person. */
+  readonly actor: string
+  /** Patterns of the applications whose containers it could enter. */
+  readonly entered: readonly string[]
+  /** Select the items whose entry it has written, as far as the log still tells. */
+  readonly wrote: <Item>(items: readonly Item[], indexOf: (item: Item) => number) => Promise<readonly Item[]>
+}
+
+/** Something that outlasts the access of its author, and the command that removes it. */
+export interface Leftover { readonly what: string, readonly command: string }
 
 export interface DrainForecast {
   /** The guests that fit nowhere else. */

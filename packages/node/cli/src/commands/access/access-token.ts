@@ -5,6 +5,7 @@ import { type Context, chosen, defineCommand, usageError } from '@hivemind/comma
 import {
   ageText, formatDuration, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten
 } from '@hivemind/command/output'
+import { findLeftovers, printLeftovers } from '../../access/leftovers.ts'
 import { revokeTokensOf, scopeIn, scopeOptions, scopeText, tokenPermissionOption } from '../../access/permissions.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 
@@ -119,6 +120,8 @@ export const accessTokenList = defineCommand({
 export const accessTokenRevoke = defineCommand({
   name: 'access-token revoke',
   about: 'Revoke an access token at once, or all tokens and login links of a person.',
+  details: 'It then lists what the token has left in use, such as releases and stored variables, with the commands ' +
+    'that remove it after a leak. It removes none of that itself.',
   examples: ['hivemind access-token revoke ann-laptop', 'hivemind access-token revoke --person ann'],
   operands: [{ name: 'NAME', about: 'Name of the token.', optional: true }],
   options: {
@@ -130,18 +133,25 @@ export const accessTokenRevoke = defineCommand({
     if (person !== undefined) return await revokeAll(context, person, reason)
     const client = await context.client()
     const params = { name: `access-token/${name}` }
-    showWritten(context, await client.call('resource-remove', { params, query: reasonOf(reason) }), `revoked ${name}`)
+    const { item: token } = await client.call('resource-show', { params })
+    const reply = await client.call('resource-remove', { params, query: reasonOf(reason) })
+    const report = await findLeftovers(client, token)
+    const item = { ...reply.item, leftovers: report.leftovers }
+    showWritten(context, { ...reply, item }, `revoked ${name}`)
+    printLeftovers(context, report)
     return EXIT.ok
   }
 })
 
 async function revokeAll (context: Context, person: string, reason: string | undefined): Promise<ExitCode> {
   const client = await context.client()
-  await client.call('resource-show', { params: { name: `person/${person}` } })
+  const { item: subject } = await client.call('resource-show', { params: { name: `person/${person}` } })
   const names = await revokeTokensOf(client, person, reason)
+  const report = await findLeftovers(client, subject)
   context.output.show({
-    kind: 'SessionsEnded', item: { person, tokens: names },
+    kind: 'SessionsEnded', item: { person, tokens: names, leftovers: report.leftovers },
     text: () => names.length === 0 ? `${person} was not signed in` : `revoked ${names.join(', ')}`
   })
+  printLeftovers(context, report)
   return EXIT.ok
 }

@@ -7,6 +7,7 @@ import { type Client, loginLink, newLogin } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
 import { reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showWritten } from '@hivemind/command/output'
+import { findLeftovers, printLeftovers } from '../../access/leftovers.ts'
 import { permissionIn, permissionOption, revokeTokensOf } from '../../access/permissions.ts'
 
 const VALID_MS = 10 * 60_000
@@ -170,16 +171,21 @@ export const personList = defineCommand({
 export const personRemove = defineCommand({
   name: 'person remove',
   about: 'Remove a person. All access tokens of the person stop working at once.',
+  details: 'It then lists what the person has left in use, and the tokens of hivemind setup, which stay valid.',
   examples: ['hivemind person remove ann'],
   operands: [{ name: 'NAME', about: 'Name of the person.' }],
   options: { reason: reasonOption },
   async run ({ operands: [name = ''], options: { reason } }, context) {
     const client = await context.client()
     const params = { name: `person/${name}` }
+    const { item: person } = await client.call('resource-show', { params })
     const reply = await client.call('resource-remove', { params, query: reasonOf(reason) })
     // Agents before 0.1.2 leave the tokens. They have ended, and the caller's own may be among them.
     await revokeTokensOf(client, name, reason).catch(() => {})
-    showWritten(context, reply, `removed ${name}`)
+    const report = await findLeftovers(client, person)
+    const item = { ...reply.item, leftovers: report.leftovers }
+    showWritten(context, { ...reply, item }, `removed ${name}`)
+    printLeftovers(context, report)
     return EXIT.ok
   }
 })

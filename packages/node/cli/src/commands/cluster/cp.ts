@@ -7,7 +7,7 @@ import {
   conditionWord, formatCount, reasonOf, reasonOption, renderTable, resultOf,
   type Style, showOrWatch, showReply, showWritten,yesOption
 } from '@hivemind/command/output'
-import { membershipText, waitForVoterChange } from '../../cluster/voters.ts'
+import { adviseRotation, membershipText, waitForVoterChange } from '../../cluster/voters.ts'
 
 export const cpPeers = defineCommand({
   name: 'cp peers',
@@ -94,6 +94,7 @@ export const cpRemove = defineCommand({
       reply,
       options.detach ? `removing voter ${reply.item.member.name}` : `removed voter ${reply.item.member.name}`
     )
+    adviseRotation(context, found.item.name)
     return EXIT.ok
   }
 })
@@ -138,6 +139,7 @@ export const cpReplace = defineCommand({
       const text = () => `nothing changed: ${successor.name} votes, and ${member.name} does not`
       context.output.show({ kind: 'VoterReplaced', item, text })
     }
+    adviseRotation(context, member.name)
     return EXIT.ok
   }
 })

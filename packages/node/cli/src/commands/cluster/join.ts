@@ -15,7 +15,7 @@ import {checkedName, cleanUpAndThrow, defaultName, newAgentOptions, settingsFrom
   startNewAgent, waitUntilAnswering
 } from '../../agent/first-start.ts'
 import { exitError, type StartedAgent } from '../../agent/start.ts'
-import { waitForVoterChange } from '../../cluster/voters.ts'
+import { adviseRotation, waitForVoterChange } from '../../cluster/voters.ts'
 import { VERSION } from '../../version.ts'
 
 const POLL_MS = 60
@@ -81,6 +81,7 @@ export const join = defineCommand({
       if (options.detach) return showDetached(context, started, await client.status())
       const status = await followJoin(context, client, started, token, options.wait)
       if (options.voter) await waitForVoterChange(context, client, status, 'voter', options.wait)
+      if (options.voter && replaces) adviseRotation(context, `the former ${status.name}, if it voted,`)
       return showJoined(context, client, started, status)
     } catch (error) {
       return cleanUpAndThrow(dataDir, started, error)

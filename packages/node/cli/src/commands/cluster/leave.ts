@@ -5,8 +5,8 @@ import { type Context, defineCommand, isLocal, pause } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import { lastError, runningPid } from '@hivemind/command/local-agent'
 import { reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
-import { checkNoData } from '../../cluster/node-data.ts'
-import { waitForVoterChange } from '../../cluster/voters.ts'
+import { checkNoData, explainRemoval } from '../../cluster/node-data.ts'
+import { adviseRotation, waitForVoterChange } from '../../cluster/voters.ts'
 
 const POLL_MS = 50
 
@@ -34,6 +34,7 @@ export const leave = defineCommand({
     if (member !== null && !options.force) checkNoData(member, 'leave')
     const force = (member?.data ?? []).length > 0 ? { force: true } : {}
     const cluster = self.cluster?.name ?? 'its cluster'
+    if (member !== null) await explainRemoval(context, member)
     await confirm(context, options.yes, self.name, `permanently remove ${self.name} from ${cluster}`)
     await stopVoting(context, client, self, options.reason, options.wait)
     try {
@@ -60,6 +61,7 @@ async function stopVoting (
   if (!items.some(({ id }) => id === self.id)) return
   await client.call('control-plane-remove', { params: { name: self.id }, query: reasonOf(reason) })
   await waitForVoterChange(context, client, self, 'none', waitMs)
+  adviseRotation(context, self.name)
 }
 
 /** The other nodes may disconnect this agent before it can answer; its last error then shows that it left. */

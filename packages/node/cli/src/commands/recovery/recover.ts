@@ -4,6 +4,7 @@
  * The agent program makes and applies the plan, on the data directories of stopped agents. This file starts it, and
  * explains the plan: which node continues, which are excluded, and which data may be lost.
  */
+
 import { resolve } from 'node:path'
 import { EXIT } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
@@ -11,6 +12,7 @@ import { confirm } from '@hivemind/command/input'
 import { localActor, runOffline } from '@hivemind/command/local-agent'
 import { fields, formatCount, paint, reasonOption, type Style, yesOption } from '@hivemind/command/output'
 import { explainRevoked, type ForcedEntry } from '../../agent/restore.ts'
+import { adviseRotation } from '../../cluster/voters.ts'
 
 interface Report {
   readonly name: string
@@ -164,6 +166,7 @@ export const recoverApply = defineCommand({
     context.progress.hint(`next: hivemind agent start --data-dir ${directory}; then the other survivors, and each ` +
       `node that the plan or hivemind status names, with --peer and the address of ${survivor}`)
     explainRevoked(context, written?.revoked ?? 0, directory)
+    adviseRotation(context, 'each excluded voter')
     return EXIT.ok
   }
 })

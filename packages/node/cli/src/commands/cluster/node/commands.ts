@@ -10,7 +10,7 @@ import {
   showWritten, yesOption
 } from '@hivemind/command/output'
 import { checkedName } from '../../../agent/first-start.ts'
-import { checkNoData, listNames } from '../../../cluster/node-data.ts'
+import { checkNoData, explainRemoval } from '../../../cluster/node-data.ts'
 import {
   hasSettled, processPositionText, processTable, type StateOptions, stateOptions, waitForProcesses, waitOptions
 } from '../../../cluster/processes.ts'
@@ -331,13 +331,13 @@ export const nodeRemove = defineCommand({
     const steps = removalPlan(member, processes)
     const plan = steps.map(({ about }, at) => `${at + 1}. ${about}`).join('\n')
     await checkUnmanaged(client, member, processes, { force })
+    await explainRemoval(context, member)
     if (options['dry-run']) {
       const item = { member: { id: member.id, name: member.name }, steps }
       context.output.show(resultOf({ kind: 'RemovalPlan', item, meta }, () => plan))
       return EXIT.ok
     }
     if (steps.length > 1) context.progress.print(plan)
-    if (data.length > 0) context.progress.hint(`the data of ${listNames(data)} stays on its disks`)
     await confirm(context, yes, member.name, `permanently remove ${member.name} (${member.id})`)
     const more = { force, waitMs: wait, reason: reason ?? `node remove ${member.name}` }
     try {

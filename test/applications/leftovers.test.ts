@@ -1,0 +1,122 @@
+/**
+ * Goal: the commands that a revocation lists remove what the token has left, and a removed hypervisor keeps nothing but
+ * its data. Method: two real agents, of which one runs the containers, and the commands as they are printed.
+ *
+ * Roles: deployer, hypervisor.
+ */
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { commandLineOf } from '@hivemind/system'
+import t from 'tap'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup, runSystem } from '../support/cleanup.ts'
+import { type CommandResult, expectOk, isAlive, run, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+
+const skip = appsUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup)
+const { fleet, network } = cluster
+t.teardown(() => cleanup.run())
+
+const pathOf = (name: string): string => join(fleet.directory, name)
+const file = pathOf('compose.yaml')
+const env = { ...cluster.env, HOME: pathOf('runner'), HIVEMIND_TOKEN: '' }
+
+const admin = async (line: string): Promise<CommandResult> => expectOk(await cluster.run(line.split(' '), 'a'))
+const withToken = async (line: string, input = ''): Promise<CommandResult> =>
+  expectOk(await run(line.split(' '), undefined, { env, input }))
+const inside = async (script: string): Promise<string> => expectOk(
+  await run(['app', 'exec', 'shop', 'web', '--data-dir', fleet.agent('a').dataDir, '--', 'sh', '-c', script])
+).stdout
+const commandsIn = ({ stderr }: CommandResult): string[] => stderr.match(/(?<=^ {2}hivemind ).*/gm) ?? []
+
+/** @returns an archive whose file `/origin` has that name */
+function packImage (name: string): string {
+  mkdirSync(pathOf(`${name}/bin`), { recursive: true })
+  copyFileSync('/bin/busybox', pathOf(`${name}/bin/sh`))
+  writeFileSync(pathOf(`${name}/origin`), name)
+  runSystem('tar', '-C', pathOf(name), '-cf', pathOf(`${name}.tar`), '.')
+  return pathOf(`${name}.tar`)
+}
+
+const useImage = (image: string): void => writeFileSync(file, `name: shop
+services:
+  web:
+    image: ${image}
+    command: [sh, -c, sleep 9999]
+    stop_grace_period: 1s
+    environment: { API: "\${API:-ours}" }
+    volumes: [data:/data]
+volumes:
+  data: { x-hivemind: { size: 64M } }
+`)
+
+t.before(async () => {
+  await fleet.init('a')
+  await fleet.join('b', 'a')
+  await admin('role enable hypervisor --on b')
+  await admin(`image import clean ${packImage('clean')}`)
+  useImage('clean')
+  await admin(`apply -f ${file} --yes`)
+  await inside('echo orders > /data/file')
+})
+
+t.test('the commands that a revocation lists remove what the token has left', async t => {
+  const body = { on: true, listen: `${network.ip('a')}:7443` }
+  const { item: { url, pin } } = await fleet.agent('a').client.call('https-set', { body })
+  mkdirSync(env.HOME)
+  env.HIVEMIND_TOKEN = (await admin('access-token create ci --permission admin')).stdout.trim()
+  await withToken(`context add ci ${url}/#${pin}`)
+  await withToken('access-token create spare')
+  await withToken(`image import other ${packImage('other')}`)
+  useImage('other')
+  await withToken(`apply -f ${file} --yes`)
+  await withToken('app env set shop API', 'theirs')
+  await withToken(`app cp shop ${file} web:/copied`)
+  await withToken('app run shop web --detach -- sh -c sleep\t9999')
+  const observe = 'echo $(cat /origin) $API $(ls / | grep copied)'
+  t.equal(await inside(observe), 'other theirs copied\n')
+
+  const commands = commandsIn(await admin('access-token revoke ci'))
+  t.strictSame(commands, [
+    'access-token revoke spare', 'app cancel shop web 1', 'apply --pull -p shop', 'app env unset shop API',
+    'app restart shop', 'image remove other'
+  ])
+  t.notMatch((await cluster.run(['problems'])).stdout, /token/, 'a revocation raises no alarm')
+  useImage('clean')
+  for (const command of commands) await admin(command.startsWith('apply') ? `${command} -f ${file}` : command)
+  t.equal(await inside(observe), 'clean ours\n')
+  t.equal(cluster.containers('b').length, 1)
+})
+
+t.test('the removal of a person names the tokens of setup', async t => {
+  await admin('person add ann --permission admin')
+  await admin('access-token create setup-ann-laptop-3f9c --permission admin')
+  t.strictSame(commandsIn(await admin('person remove ann')),
+    ['access-token revoke setup-ann-laptop-3f9c', 'app restart shop'])
+})
+
+t.test('a removed hypervisor ends its programs and loses the transfer key, and its data can return', async t => {
+  const programs = (): string[] => network.processesOf('b').map(pid => commandLineOf(pid)[0] ?? '')
+  const keyVersion = async (): Promise<number | undefined> =>
+    (await fleet.agent('a').client.call('secret-list')).items.find(({ name }) => name === 'placement.transfer')?.version
+  t.match(programs().join(), 'dnsmasq')
+  t.equal(await keyVersion(), 1)
+  t.match((await admin('node remove b --force --reason sold --yes')).stderr, 'any replicas on b shut down')
+  await until('the end of its agent', async () => !isAlive(fleet.agent('b').pid))
+  t.strictSame(cluster.containers('b'), [])
+  await until('the end of its resolver and its tunnel', async () => programs().length === 0)
+  await until('a new transfer key', async () => await keyVersion() === 2)
+
+  expectOk(await fleet.run('b', ['agent', 'reset', '--yes']))
+  await fleet.join('b', 'a')
+  await admin('node add b --role hypervisor')
+  t.equal(await until('the service', async () => await inside('cat /data/file')), 'orders\n')
+})
