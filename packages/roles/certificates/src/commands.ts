@@ -120,6 +120,11 @@ function nameIn (text: string): string {
   } catch { return '' }
 }
 
+/** A certificate may have been made a moment ago, on a machine whose clock is ahead. */
+const CLOCK_SKEW_MS = 60_000
+const isEarly = ({ issuedAt }: { readonly issuedAt: string }): boolean =>
+  Date.parse(issuedAt) > Date.now() + CLOCK_SKEW_MS
+
 /** An imported certificate replaces the one for the same name. */
 async function importFile (text: string, context: CertificatesContext): Promise<object> {
   const { pem, names, warning, ...facts } = readCertificateFile(text, Date.now())
@@ -128,7 +133,10 @@ async function importFile (text: string, context: CertificatesContext): Promise<
   if (hosts.length === 0 || hosts.length > CERTIFICATE_NAMES_MAX)
     throw new Error(nameProblem(first) ?? `expected at most ${CERTIFICATE_NAMES_MAX} names, found ${hosts.length}`)
   const name = certificateNameFor(first)
-  const replaced = context.view.certificates.find(one => one.name === name)?.names ?? []
+  const before = context.view.certificates.find(one => one.name === name)
+  if (before !== undefined && isEarly(facts) && !isEarly(before) && Date.parse(before.expiresAt) > Date.now())
+    throw new Error(`it is not valid before ${facts.issuedAt}, and would replace a valid certificate; import it then`)
+  const replaced = before?.names ?? []
   const secret = keySecret(name)
   await context.writeSecret(secret, pem, context.config.readers) // The key must exist before its certificate.
   const fields = { ...NEW, ...facts, names: hosts, source: 'imported', secret } as const

@@ -125,3 +125,14 @@ t.test('an order that is under way leaves an imported certificate alone', { skip
     { names: ['shop.test'], source: 'imported', state: /^valid$/, problem: '' }
   ])
 })
+
+t.test('a certificate that is not valid yet does not replace a valid one', { skip }, async t => {
+  const words = 'req -x509 -newkey rsa:2048 -nodes -keyout - -subj /CN=shop.test -addext subjectAltName=DNS:shop.test'
+  const file = execFileSync('openssl', words.split(' '), { encoding: 'utf8', stdio: 'pipe' })
+  const yesterday = Date.now() - 86_400_000
+  t.intercept(Date, 'now', { value: () => yesterday })
+  const valid = { ...NEW, names: ['shop.test'], source: 'imported', issuedAt: '2020-01-01', expiresAt: '2100-01-01' }
+  const cluster = await start(resource('certificate', 'shop.test', valid))
+  await t.rejects(cluster.ask('certificate-import', { file }), /is not valid before/)
+  t.same(cluster.written, [])
+})

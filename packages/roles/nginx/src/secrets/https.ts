@@ -11,7 +11,9 @@ import { type Config, httpsPortOf } from '../config.ts'
 import { askNginx } from '../control/client.ts'
 import { FILES } from '../files.ts'
 import type { TlsSettings } from '../nginx/config-text.ts'
-import { type Certificate, chooseCertificates, fingerprintFor, type KeyPair } from '../selection/certificates.ts'
+import {
+  type Certificate, chooseCertificates, fingerprintFor, type KeyPair, nextChoiceTime
+} from '../selection/certificates.ts'
 import type { ProxyContext } from '../view.ts'
 
 /** After a failure, HTTPS is tried again after this time. A voter may be reachable by then, or the port free. */
@@ -101,11 +103,12 @@ export class CertificateSender {
    *
    * @returns whether nginx has what was sent, or reads it when it starts
    */
-  async send (
-    { view: { certificates }, config: { defaultCertificate }, secret }: Pick<ProxyContext, 'view' | 'config' | 'secret'>
-  ): Promise<boolean> {
+  async send (context: Pick<ProxyContext, 'view' | 'config' | 'secret' | 'again'>): Promise<boolean> {
+    const { view: { certificates }, config: { defaultCertificate }, secret, again } = context
     await this.#readKeys(certificates, secret)
-    const named = chooseCertificates(certificates, this.#keys, Date.now())
+    const now = Date.now()
+    const named = chooseCertificates(certificates, this.#keys, now)
+    again(nextChoiceTime(certificates, now))
     const fallback = defaultCertificate === undefined ? undefined : fingerprintFor(defaultCertificate, named)
     if (defaultCertificate !== undefined && fallback === undefined)
       this.problem ||= `there is no certificate for ${defaultCertificate}, which the setting "defaultCertificate" names`

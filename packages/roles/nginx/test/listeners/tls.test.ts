@@ -16,7 +16,6 @@ import { httpsLines, tlsHttpPart } from '../../src/nginx/config-text.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
 import { CertificateSender, createDefaultCertificate } from '../../src/secrets/https.ts'
 import { type Certificate, chooseCertificates } from '../../src/selection/certificates.ts'
-import type { ProxyContext } from '../../src/view.ts'
 import { Nginx, route, skip } from '../nginx.ts'
 
 const nginx = new Nginx()
@@ -50,7 +49,8 @@ t.test('instances get encrypted requests, and their certificate is checked by na
 t.test('clients are redirected to HTTPS, and ACME challenges are answered without it', { skip }, async t => {
   const expiresAt = '2045-01-01' // Some private CAs give certificates for 15 years.
   const certificate: Certificate = {
-    name: 'x.test', names: ['x.test'], fingerprint: 'f', secret: 's', expiresAt, account: 'thumbprint', imported: true
+    name: 'x.test', names: ['x.test'], fingerprint: 'f', secret: 's', expiresAt, account: 'thumbprint', imported: true,
+    issuer: '', issuedAt: ''
   }
   const keys = new Map([['s', { fingerprint: 'f', pem: 'PEM' }]])
   const body = JSON.stringify(chooseCertificates([certificate], keys, Date.now()))
@@ -73,12 +73,12 @@ t.test('clients are redirected to HTTPS, and ACME challenges are answered withou
 })
 
 /** What the role has to send one certificate for a name. */
-function contextWith (name: string, settings: object = {}): Pick<ProxyContext, 'view' | 'config' | 'secret'> {
+function contextWith (name: string, settings: object = {}): Parameters<CertificateSender['send']>[0] {
   const words = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-keyout', '-']
   const pem = execFileSync('openssl', [...words, '-subj', `/CN=${name}`], { encoding: 'utf8', stdio: 'pipe' })
   const fingerprint = new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase()
   const certificates = [{ name, names: [name], fingerprint, secret: 's', expiresAt: '2037-01-01', account: '' }]
-  return { view: { certificates } as never, config: config.parse(settings), secret: async () => pem }
+  return { view: { certificates } as never, config: config.parse(settings), secret: async () => pem, again: () => {} }
 }
 
 t.test('clients without SNI and names without a certificate get the default one', { skip }, async t => {
@@ -130,7 +130,8 @@ t.test('a request that a trusted proxy has got by HTTPS is not redirected', { sk
 t.test('of several certificates for a name, a valid imported one counts, then the one that lasts longest', async t => {
   const now = Date.parse('2030-01-01')
   const certificate = (fingerprint: string, expiresAt: string, imported = false): Certificate => ({
-    name: fingerprint, names: ['x.test'], fingerprint, secret: fingerprint, expiresAt, account: '', imported
+    name: fingerprint, names: ['x.test'], fingerprint, secret: fingerprint, expiresAt, account: '', imported,
+    issuer: '', issuedAt: ''
   })
   const chosen = (...all: readonly Certificate[]): string | undefined => {
     const keys = new Map(all.map(({ secret, fingerprint }) => [secret, { fingerprint, pem: '' }]))
@@ -138,7 +139,7 @@ t.test('of several certificates for a name, a valid imported one counts, then th
   }
   const [short, long] = [certificate('short', '2030-02-01'), certificate('long', '2030-03-01')]
   t.equal(chosen(long, short), 'long')
-  t.equal(chosen(certificate('own', '2030-01-02', true), long), 'own')
+  t.equal(chosen(certificate('own', '2030-01-20', true), long), 'own')
   t.equal(chosen(certificate('own', '2029-12-31', true), short), 'short')
 })
 
