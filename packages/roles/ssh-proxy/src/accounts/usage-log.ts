@@ -3,20 +3,22 @@
  *
  * Resources of the kind `ssh-usage` have three forms:
  * - Saved usage copies what one node has published. It is written rarely while the node works, and at once when the
- *   node is gone. Each further 80 users lengthen the time between two saves by one interval.
+ *   node is gone. Each further 72 users lengthen the time between two saves by one interval.
  * - A sum replaces the saved usage of many nodes that are gone (`planCompaction`).
  * - A reset records a user's traffic up to some time. The counters of nodes only grow, so this is subtracted from them.
  *   Releases that do not know resets skip them.
+ *
+ * Saved usage and sums cover this month and the previous one, so a count that arrives late still finds its month.
  */
 import { createHash } from 'node:crypto'
 import type { ResourceFields, ResourceRow, RoleFact } from '@hivemind/role'
 import * as z from 'zod'
-import { mayAffectQuota, sumsByPeriod } from '../shared/accounting.ts'
+import { bytesInMonth, mayAffectQuota, previousMonth, sumsByPeriod, sumsToKeep } from '../shared/accounting.ts'
 import type { DailyBytes, OwnPeriods, Period } from '../shared/quota.ts'
 
-/** Resources that each have the usage of up to 80 users, so that a definition stays below 16 KiB. */
+/** Resources that each have the usage of up to 72 users, so that a definition stays below 16 KiB. */
 export const USAGE_KIND = 'ssh-usage'
-const USERS_MAX = 80
+const USERS_MAX = 72
 /** The interval between saves. It is shorter for a node that is drained or unreachable, and so may be gone soon. */
 const SAVE_MS = { leaving: 5 * 60_000, staying: 60 * 60_000 } as const
 /** Compaction begins when nodes that are gone have more resources than this. */
@@ -59,7 +61,7 @@ export function readUsage (row: ResourceRow): SavedUsage | null {
 export interface CountingNode {
   readonly id: string
   readonly state: 'staying' | 'leaving' | 'gone'
-  /** What it has published last, of users that exist. */
+  /** What it has published last, of users that exist or have saved usage. */
   readonly usage: () => NodeUsage
 }
 
@@ -73,7 +75,8 @@ export function planSave (
 ): readonly RoleFact[] {
   const last = Math.max(...saved.map(({ at }) => at), -Infinity)
   if (state !== 'gone' && Math.abs(now - last) < SAVE_MS[state] * saved.length) return []
-  const recent = new Map([...usage()].filter(([name, { days }]) => isRecent(days, now, periods?.get(name))))
+  const month = previousMonth(now)
+  const recent = new Map([...usage()].filter(([, { days }]) => isKept(days, month)))
   // Users never change their resource, so that nobody is missing if only some of the writes succeed.
   const parts = saved.map(one => ({ before: one as SavedUsage | null, names: [...one.users.keys()] }))
   const placed = new Set(parts.flatMap(({ names }) => names))
@@ -84,10 +87,12 @@ export function planSave (
     else free.names.push(name)
   }
   const taken = new Set(saved.map(({ row }) => row.name))
+  // Release 0.1.4 has saved nothing of the previous month, which a node that still runs can make up for.
+  const differs = (one: UserBytes, other: UserBytes = NOTHING): boolean => one.bytes !== other.bytes ||
+    (state !== 'gone' && bytesInMonth(month, one.days) > bytesInMonth(month, other.days))
   return parts.flatMap(({ before, names }) => {
-    const isChanged = names.some(name => (recent.get(name)?.bytes ?? 0) > (before?.users.get(name)?.bytes ?? 0))
-    if (!isChanged) return []
-    const users = names.map(name => [name, larger(recent.get(name), before?.users.get(name))] as const)
+    const users = names.map(name => [name, keepingMonth(month, recent.get(name), before?.users.get(name))] as const)
+    if (!users.some(([name, usage]) => differs(usage, before?.users.get(name)))) return []
     return [usageWriteOf(before, before?.row.name ?? freeName(node, taken), { node, added: [] }, users, now, periods)]
   })
 }
@@ -99,23 +104,26 @@ function freeName (node: string, taken: Set<string>): string {
   return `${node}.${part}`
 }
 
-/** Whether any of these days is in a current quota period. */
-const isRecent = (days: DailyBytes, now: number, own: Period | undefined): boolean =>
-  Object.keys(sumsByPeriod(days, now, own)).length > 0
+const isKept = (days: DailyBytes, firstMonth: string): boolean =>
+  Object.keys(days).some(day => day >= `${firstMonth}-01`)
+
+const lastMonthIn = (days: DailyBytes): string => Object.keys(days).sort().at(-1)?.slice(0, 7) ?? ''
 
 /**
  * The traffic of a user by the id of the node. The empty id stands for the sum of nodes that are gone.
  *
  * @param saved - the resources that contain the user
  * @param published - what nodes have published about the user
+ * @param combine - makes one of two counts of the same node
  */
 export function usageByNode (
-  user: string, saved: readonly SavedUsage[], published: ReadonlyArray<readonly [node: string, UserBytes]>
+  user: string, saved: readonly SavedUsage[], published: ReadonlyArray<readonly [node: string, UserBytes]>,
+  combine: typeof newer = newer
 ): NodeUsage {
   const added = new Set(saved.find(isSum)?.added)
   const byNode = new Map<string, UserBytes>()
   for (const [node, usage] of [...saved.map(({ node, users }) => [node, users.get(user)] as const), ...published])
-    if (!added.has(node)) byNode.set(node, larger(usage, byNode.get(node)))
+    if (!added.has(node)) byNode.set(node, combine(usage, byNode.get(node)))
   return byNode
 }
 
@@ -123,10 +131,23 @@ export function usageByNode (
 export const addUp = (...given: Parameters<typeof usageByNode>): DailyBytes =>
   sumOfDays([...usageByNode(...given).values()].map(({ days }) => days))
 
-/** The counts of a node only grow, so the larger ones are newer. */
-const larger = (one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes =>
-  one.bytes >= other.bytes ? one : other
 const NOTHING: UserBytes = { bytes: 0, days: {} }
+
+/** The counts of a node only grow, except that it forgets a removed user after more than a month. */
+function newer (one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes {
+  const [month, otherMonth] = [lastMonthIn(one.days), lastMonthIn(other.days)]
+  return (month === otherMonth ? one.bytes >= other.bytes : month > otherMonth) ? one : other
+}
+
+/**
+ * The newer of two counts of a node, with the whole total of a month. A node drops old days, so what only the older
+ * count still has is booked on the first day of that month.
+ */
+export function keepingMonth (month: string, one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes {
+  const { bytes, days } = newer(one, other)
+  const dropped = Math.max(bytesInMonth(month, one.days), bytesInMonth(month, other.days)) - bytesInMonth(month, days)
+  return { bytes, days: dropped === 0 ? days : sumOfDays([days, { [`${month}-01`]: dropped }]) }
+}
 
 /** The name of the sum that has a user. Users are spread over up to 256 sums by their hash. */
 const sumNameOf = (user: string): string => `gone.${createHash('sha256').update(user).digest('hex').slice(0, 2)}`
@@ -143,8 +164,8 @@ export interface Compaction { readonly sums: readonly RoleFact[], readonly remov
 export function planCompaction (
   all: readonly SavedUsage[], isGone: (node: string) => boolean, now: number, periods?: OwnPeriods
 ): Compaction {
-  const isOld = ({ users }: SavedUsage): boolean =>
-    ![...users].some(([name, { days }]) => isRecent(days, now, periods?.get(name)))
+  const month = previousMonth(now)
+  const isOld = ({ users }: SavedUsage): boolean => ![...users.values()].some(({ days }) => isKept(days, month))
   const gone = all.filter(saved => !isSum(saved) && isGone(saved.node))
   if (gone.length <= GONE_MAX)
     return { sums: [], removals: [...gone, ...all.filter(isSum)].filter(isOld).map(removalOf) }
@@ -180,13 +201,13 @@ function sumOfDays (all: readonly DailyBytes[]): DailyBytes {
 const removalOf = ({ row: { id, version: from } }: SavedUsage): RoleFact =>
   ({ type: 'resource-removed', body: { id, from } })
 
-/** Create or change a resource, without users whose traffic no quota asks for any more. */
+/** Create or change a resource, without users who have moved nothing since the previous month began. */
 function usageWriteOf (
   before: SavedUsage | null, name: string, of: Pick<UsageDefinition, 'node' | 'added'>,
   users: ReadonlyArray<readonly [string, UserBytes]>, now: number, periods: OwnPeriods | undefined
 ): RoleFact {
   const rows = users
-    .map(([user, { bytes, days }]) => [user, bytes, sumsByPeriod(days, now, periods?.get(user))] as const)
+    .map(([user, { bytes, days }]) => [user, bytes, sumsToKeep(days, now, periods?.get(user))] as const)
     .filter(([, , days]) => Object.keys(days).length > 0)
   const fields: ResourceFields = {
     name, definition: { ...of, at: now, users: rows }, tags: {}, parent: '', keys: []

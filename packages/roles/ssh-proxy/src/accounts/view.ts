@@ -7,7 +7,7 @@ import {
 import * as z from 'zod'
 import { upgradeProblem } from '../compat.ts'
 import type { TargetSettings } from '../shared/access.ts'
-import { periodStarts, USAGE, usageFact } from '../shared/accounting.ts'
+import { bytesInMonth, periodStarts, USAGE, usageFact } from '../shared/accounting.ts'
 import { ownPeriodsOf } from '../shared/admission.ts'
 import { AllowanceQueue } from '../shared/allowances.ts'
 import { bytesIn, type DailyBytes, type OwnPeriods, type Period } from '../shared/quota.ts'
@@ -16,7 +16,7 @@ import type { Config } from './config.ts'
 import type { ReportHealth } from './problems.ts'
 import { MEGABITS_MAX, ReportLimit } from './report-limit.ts'
 import {
-  addUp, type Compaction, expiredResets, type NodeUsage, planCompaction, planReset, planSave,
+  addUp, type Compaction, expiredResets, keepingMonth, type NodeUsage, planCompaction, planReset, planSave,
   type Reset, readReset, readUsage,type SavedUsage, USAGE_KIND, type UserBytes, usageByNode, usageSince
 } from './usage-log.ts'
 
@@ -42,6 +42,10 @@ export interface LiveUsage {
   readonly usageOf: (user: Pick<User, 'name'>) => DailyBytes
   /** The nodes that have reported traffic of a user in a period, the largest share first. */
   readonly reportersOf: (user: Pick<User, 'name'>, period: Period, now: number) => readonly Reporter[]
+  /** The same for this or the previous calendar month. A reset only restores a quota, so it is not subtracted. */
+  readonly reportersIn: (month: string, name: string) => readonly Reporter[]
+  /** The names of all users, and of the removed ones whose usage is still saved. */
+  readonly names: () => readonly string[]
   /** The writes that set the usage under a name to zero. */
   readonly reset: (name: string, now: number) => readonly RoleFact[]
   /** The users with a quota about whom a node has reported something since the last call. */
@@ -223,6 +227,16 @@ class UsageTable implements LiveUsage {
       .map(([node, days]) => ({ node: this.#nameOf(node), bytes: bytesIn(period, days, now) }))
       .filter(({ bytes }) => bytes > 0).sort((one, other) => other.bytes - one.bytes)
 
+  readonly reportersIn = (month: string, name: string): readonly Reporter[] => {
+    const [, saved, published] = this.#knownAbout(name)
+    return [...usageByNode(name, saved, published, (one, other) => keepingMonth(month, one, other))]
+      .map(([node, { days }]) => ({ node: this.#nameOf(node), bytes: bytesInMonth(month, days) }))
+      .filter(({ bytes }) => bytes > 0).sort((one, other) => other.bytes - one.bytes)
+  }
+
+  readonly names = (): readonly string[] =>
+    [...new Set([...Array.from(this.#users.values(), ({ name }) => name), ...this.#savedUsage().keys()])]
+
   #knownAbout (name: string): Parameters<typeof addUp> {
     const published = [...this.#last].flatMap(([node, row]): Array<[string, UserBytes]> => {
       const usage = publishedBy(row, name)
@@ -249,7 +263,7 @@ class UsageTable implements LiveUsage {
     missing({ members: [...this.#members.values()], feeds: [...this.#published.values()] }, USAGE)
 
   #usageIn (row: FeedRow): NodeUsage {
-    const users = [...this.#users.values()].map(({ name }) => [name, publishedBy(row, name)] as const)
+    const users = this.names().map(name => [name, publishedBy(row, name)] as const)
     return new Map(users.filter((one): one is [string, UserBytes] => one[1] !== undefined))
   }
 

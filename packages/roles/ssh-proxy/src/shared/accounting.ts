@@ -20,7 +20,7 @@ export const usageFact = (user: string): string => user.startsWith('_') ? `user/
 export interface UserUsage {
   /**
    * Bytes by UTC day (YYYY-MM-DD) for the last 35 days, without days that had no traffic. A node with thousands of
-   * users publishes `sumsByPeriod` instead.
+   * users publishes sums instead (`publishedUsage`).
    */
   readonly days: DailyBytes
   /** The totals of sessions and bytes since the node began to count. */
@@ -47,6 +47,13 @@ export const EMPTY_LEDGER: Ledger = { users: {}, counted: {} }
 const NOTHING: UserUsage = { days: {}, sessions: 0, bytes: 0 }
 
 export const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10)
+
+/** Such as `2030-01`. */
+export const monthOf = (ms: number): string => dayOf(ms).slice(0, 7)
+export const previousMonth = (now: number): string => monthOf(periodAt('month', now).start - 1)
+
+export const bytesInMonth = (month: string, days: DailyBytes): number =>
+  Object.entries(days).reduce((sum, [day, bytes]) => day.startsWith(month) ? sum + bytes : sum, 0)
 
 /**
  * Add what connections have carried since they were counted last.
@@ -92,21 +99,30 @@ export const usageFacts = (
 export const totalOf = (users: Ledger['users']): number =>
   Object.values(users).reduce((sum, { bytes }) => sum + bytes, 0)
 
-/** The usage to publish: day by day if that fits into the topic, and otherwise as `sumsByPeriod`. */
+/** The usage to publish: the most that fits into the topic of single days, `sumsToKeep` and `sumsByPeriod`. */
 export function publishedUsage (
   users: Ledger['users'], now: number, bytesMax: number = PUBLISHED_BYTES_MAX, periods?: OwnPeriods
 ): Ledger['users'] {
-  if (Buffer.byteLength(JSON.stringify(users)) <= bytesMax) return users
-  return Object.fromEntries(Object.entries(users).map(([user, usage]) =>
-    [user, { ...usage, days: sumsByPeriod(usage.days, now, periods?.get(user)) }]))
+  const fits = (form: Ledger['users']): boolean => Buffer.byteLength(JSON.stringify(form)) <= bytesMax
+  const summed = (sum: typeof sumsByPeriod): Ledger['users'] => Object.fromEntries(Object.entries(users)
+    .map(([user, usage]) => [user, { ...usage, days: sum(usage.days, now, periods?.get(user)) }]))
+  if (fits(users)) return users
+  const kept = summed(sumsToKeep)
+  return fits(kept) ? kept : summed(sumsByPeriod)
 }
 
 /**
  * Compress daily usage without changing the total of any current period. Each day is added to the latest of
  * `periodStarts` that is not after it. Days before all of them are dropped.
  */
-export function sumsByPeriod (days: DailyBytes, now: number, own?: Period): DailyBytes {
-  const starts = periodStarts(now, own)
+export const sumsByPeriod = (days: DailyBytes, now: number, own?: Period): DailyBytes =>
+  sumsFrom(periodStarts(now, own), days)
+
+/** As `sumsByPeriod`, but the total of the previous month stays too. */
+export const sumsToKeep = (days: DailyBytes, now: number, own?: Period): DailyBytes =>
+  sumsFrom([`${previousMonth(now)}-01`, ...periodStarts(now, own)], days)
+
+function sumsFrom (starts: readonly string[], days: DailyBytes): DailyBytes {
   const sums = new Map<string, number>()
   for (const [day, bytes] of Object.entries(days)) {
     const start = starts.findLast(start => start <= day)

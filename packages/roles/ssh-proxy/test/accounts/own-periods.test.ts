@@ -32,13 +32,14 @@ t.test('usage that is summed by period gives the same totals as daily usage, als
   t.pass()
 })
 
-t.test('the usage of a removed node outlives the calendar month, until the period ends', async t => {
+t.test('the usage of a removed node outlives the calendar month, with the sum of the period', async t => {
   const [now, periods] = [Date.UTC(2030, 1, 14), new Map([['ada', 'month from 15' as const]])]
   const usage = new Map([['ada', { bytes: 7, days: { '2030-01-14': 1, '2030-01-15': 2, '2030-01-20': 4 } }]])
   const saved = planSave({ id: 'b', state: 'gone', usage: () => usage }, [], now, periods)
     .flatMap(({ body }) => readUsage(body as ResourceRow) ?? [])
-  t.same(saved[0]?.users.get('ada')?.days, { '2030-01-15': 6 })
-  t.same([now, now + DAY_MS].map(time => planCompaction(saved, () => true, time, periods).removals.length), [0, 1])
+  t.same(saved[0]?.users.get('ada')?.days, { '2030-01-01': 1, '2030-01-15': 6 })
+  const times = [now, Date.parse('2030-03-01')]
+  t.same(times.map(time => planCompaction(saved, () => true, time, periods).removals.length), [0, 1])
 })
 
 t.test('a quota with a first day is refused until the upgrade is finished', async t => {

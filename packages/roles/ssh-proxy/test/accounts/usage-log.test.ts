@@ -52,7 +52,7 @@ t.test('the usage of a node is saved rarely while it works, and at once when it 
   )
   t.same([save(3, 'leaving', NOW + HOUR + 299_000), save(3, 'leaving', NOW + HOUR + 300_000)], [0, 1])
   t.same([save(4, 'gone', NOW + HOUR + 300_001), save(4, 'gone', NOW + HOUR + 300_002)], [1, 0])
-  t.equal(log.save('m', new Map([['ada', moved(5, '2029-12-01')]])), 0, 'no quota asks for that month')
+  t.equal(log.save('m', new Map([['ada', moved(5, '2029-11-30')]])), 0, 'that month is no longer kept')
   t.end()
 })
 
@@ -61,10 +61,10 @@ t.test('thousands of users fit, and each stays in one resource', t => {
   const usage = new Map(
     Array.from({ length: 1_000 }, (_, at) => [
       `${'u'.repeat(58)}${at}`,
-      { bytes: 2 ** 50 + at, days: { '2030-01-01': 2 ** 49, '2030-01-14': 2 ** 48, [TODAY]: 1 } }
+      { bytes: 2 ** 50 + at, days: { '2029-12-01': 2 ** 48, '2030-01-01': 2 ** 49, '2030-01-14': 2 ** 48, [TODAY]: 1 } }
     ])
   )
-  t.equal(log.save('n'.repeat(52), usage), 13)
+  t.equal(log.save('n'.repeat(52), usage), 14)
   const [first = ''] = usage.keys()
   t.equal(log.save('n'.repeat(52), new Map([...usage, [first, moved(2 ** 51)], ['ada', moved(1)]])), 2)
   t.equal(log.saved.flatMap(({ users }) => [...users.keys()]).length, 1_001)
@@ -120,11 +120,11 @@ t.test('many nodes that are gone are added up, and an interruption changes no su
   t.end()
 })
 
-t.test('usage that no quota asks for any more is removed', t => {
+t.test('usage from before the previous month is removed', t => {
   const log = new Log()
   log.save('n', new Map([['ada', moved(5)]]))
   t.same(planCompaction(log.saved, () => true, NOW), { sums: [], removals: [] })
-  t.equal(planCompaction(log.saved, () => true, Date.parse('2030-02-01')).removals.length, 1)
-  t.same(planCompaction(log.saved, () => false, Date.parse('2030-02-01')).removals, [], 'a node that works keeps it')
+  t.equal(planCompaction(log.saved, () => true, Date.parse('2030-03-01')).removals.length, 1)
+  t.same(planCompaction(log.saved, () => false, Date.parse('2030-03-01')).removals, [], 'a node that works keeps it')
   t.end()
 })

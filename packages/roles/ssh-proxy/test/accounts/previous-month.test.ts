@@ -1,0 +1,122 @@
+/** Each user's total for a month can be read throughout the next one, whatever has become of the proxies. */
+import { USER } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import { harness } from '@hivemind/role/harness'
+import t, { type Test } from 'tap'
+import { role } from '../../src/accounts/index.ts'
+import { USAGE_KIND } from '../../src/accounts/usage-log.ts'
+import {
+  countUsage, EMPTY_LEDGER, type Ledger, publishedUsage, USAGE, usageFacts
+} from '../../src/shared/accounting.ts'
+import { NEW_USER } from '../../src/shared/user.ts'
+
+const ADA: ResourceRow = {
+  id: 'Rada', kind: USER.name, name: 'ada', definition: { ...NEW_USER }, tags: {}, parent: '', keys: [], version: 1
+}
+
+/** The role, and the ledgers of its proxies. */
+class Site {
+  readonly holder = harness(role)
+  readonly proxies = new Map<string, Ledger>()
+  #now = Date.parse('2030-01-01')
+
+  constructor (t: Test) {
+    t.intercept(Date, 'now', { value: () => this.#now })
+    t.teardown(async () => await this.holder.stop())
+    this.holder.apply({ resources: [ADA] }).grant()
+  }
+
+  /** Go to a time in 2030, at which ada moves bytes through some proxies. */
+  async on (time: string, moved: Readonly<Record<string, number>> = {}): Promise<void> {
+    const now = Date.parse(`2030-${time}`)
+    this.#now = now
+    for (const [id, bytes] of Object.entries(moved))
+      this.proxies.set(id, countUsage(this.proxies.get(id) ?? EMPTY_LEDGER, [{ id: time, user: 'ada', bytes }], now))
+    await this.holder
+      .apply({
+        members: [...this.proxies.keys()].map(id => ({
+          id,
+          name: id,
+          addresses: [],
+          reachable: true,
+          publishes: [USAGE]
+        })),
+        feeds: [...this.proxies].map(([origin, ledger]) => ({
+          topic: USAGE,
+          origin,
+          boot: 1,
+          seq: now,
+          at: now,
+          facts: usageFacts(ledger, now)
+        }))
+      })
+      .settled()
+    for (const work of ['saved', 'saved', 'compaction']) await this.holder.run(`every.${work}`)
+  }
+
+  async bytes (month?: string): Promise<number> {
+    return (await this.holder.ask('user-usage', { name: 'ada', ...month && { month } }) as { bytes: number }).bytes
+  }
+
+  get saved (): number { return this.holder.resources.filter(({ kind }) => kind === USAGE_KIND).length }
+}
+
+t.test('the traffic of a proxy that is removed on 31 January is kept until March', async t => {
+  const site = new Site(t)
+  await site.on('01-10', { a: 100 })
+  site.proxies.clear()
+  await site.on('01-31')
+  await site.on('02-01')
+  t.equal(site.saved, 1)
+  await site.holder.restart().settled()
+  await site.on('02-28')
+  t.same([await site.bytes('2030-01'), await site.bytes('2030-02'), await site.bytes()], [100, 0, 0])
+  await site.on('03-01')
+  t.equal(site.saved, 0)
+  await t.rejects(site.bytes('2030-01'), /only for 2030-02 and 2030-03/)
+})
+
+t.test('a total includes the last minute, and outlasts the 35 days that a proxy keeps', async t => {
+  const site = new Site(t)
+  for (const time of ['01-01', '01-20', '01-31T23:30Z', '01-31T23:59Z']) await site.on(time, { a: 100 })
+  for (const [index, day] of ['02-01', '02-02', '02-10', '02-28'].entries()) {
+    await site.on(day, { a: 1 })
+    t.same([await site.bytes('2030-01'), await site.bytes()], [400, index + 1], day)
+  }
+})
+
+t.test('a total stays when many removed proxies are added up', async t => {
+  const site = new Site(t)
+  await site.on('01-10', Object.fromEntries(Array.from({ length: 70 }, (_, index) => [`n${index}`, 10])))
+  site.proxies.clear()
+  await site.on('02-10')
+  t.same([site.saved, await site.bytes('2030-01')], [1, 700])
+})
+
+t.test('a total stays when its user is reset or removed', async t => {
+  const site = new Site(t)
+  await site.on('01-10', { a: 100 })
+  await site.on('01-10T00:01Z', { a: 20 })
+  for (const ask of ['user-reset', 'user-remove']) await site.holder.ask(ask, { name: 'ada' })
+  site.proxies.clear()
+  await site.on('02-10')
+  t.has(await site.holder.ask('user-usage', { month: '2030-01' }), { length: 1, 0: { name: 'ada', bytes: 120 } })
+  await t.rejects(site.holder.ask('user-usage', { name: 'bob', month: '2030-01' }), /bob/)
+})
+
+t.test('a proxy that counts from zero in the next month is counted at once', async t => {
+  const site = new Site(t)
+  await site.on('01-01', { a: 100 })
+  site.proxies.set('a', EMPTY_LEDGER)
+  await site.on('02-20', { a: 5 })
+  site.proxies.clear()
+  await site.on('02-21')
+  t.same([await site.bytes('2030-01'), await site.bytes()], [100, 5])
+})
+
+t.test('a proxy with too many users for single days publishes the previous month while that fits', async t => {
+  const users = { ada: { days: { '2030-01-10': 1, '2030-01-11': 2, '2030-02-01': 4 }, sessions: 1, bytes: 7 } }
+  const daysWithin = (bytesMax: number): unknown =>
+    publishedUsage(users, Date.parse('2030-02-01'), bytesMax)['ada']?.days
+  t.same([daysWithin(80), daysWithin(60)], [{ '2030-01-01': 3, '2030-02-01': 4 }, { '2030-02-01': 4 }])
+})
