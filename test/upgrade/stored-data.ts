@@ -18,3 +18,5 @@ export const LISTS: Lists = {
 }
 /** Kinds whose resources no role changes by itself. */
 export const KINDS = ['app', 'pool', 'route', 'user', 'image', 'network', 'certificate']
+/** Secrets that a shipped role creates when it is upgraded. */
+export const ADDED_SECRETS = ['placement.transfer-holders']

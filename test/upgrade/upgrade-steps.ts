@@ -16,7 +16,7 @@ import type { OldRelease, Version } from '../support/old-release.ts'
 import { HOSTS } from '../support/vm-hosts.ts'
 import { APP_TOKEN, BusyCluster, POOL } from './busy-cluster.ts'
 import type { Release } from './installations.ts'
-import { KINDS, LISTS, type Lists } from './stored-data.ts'
+import { ADDED_SECRETS, KINDS, LISTS, type Lists } from './stored-data.ts'
 
 type Row = Readonly<Record<string, unknown>>
 const { version: VERSION } = readManifest(ROOT)
@@ -54,7 +54,7 @@ async function shownBy (release: Release, node: string): Promise<Row> {
   const shown: Record<string, unknown> = {}
   for (const [line, fields] of Object.entries(lists)) {
     const { item, items } = await json<readonly Row[] | undefined>(release, node, line)
-    const rows = /^(secret|person) /.test(line) ? items : item
+    const rows = /^(secret|person) /.test(line) ? items?.filter(({ name }) => !ADDED_SECRETS.includes(`${name}`)) : item
     shown[line] = rows?.map(row => fields.map(field => field in row ? row[field] : `no field ${field}`))
   }
   const { items = [] } = await json(release, node, 'resource list')
