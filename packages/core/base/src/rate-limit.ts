@@ -17,19 +17,31 @@ export class RateLimit<Key> {
 
   /** Take a token. @returns false when there is none: the limit is reached */
   take (key: Key, nowMs: number): boolean {
-    const { perSecond, burst } = this.#rate
-    const bucket = this.#buckets.get(key) ?? { tokens: burst, atMs: nowMs }
-    const earned = Math.max(0, nowMs - bucket.atMs) * perSecond / 1_000
-    const tokens = Math.min(burst, bucket.tokens + earned)
-    this.#buckets.delete(key)
-    this.#buckets.set(key, { tokens: tokens >= 1 ? tokens - 1 : tokens, atMs: nowMs })
-    this.#forgetFull(nowMs - burst * 1_000 / perSecond)
-    return tokens >= 1
+    const isAllowed = this.allows(key, nowMs)
+    if (isAllowed) this.charge(key, nowMs, 1)
+    return isAllowed
   }
 
-  #forgetFull (beforeMs: number): void {
-    for (const [key, { atMs }] of this.#buckets) {
-      if (atMs > beforeMs) return
+  /** Whether there is a token. */
+  allows (key: Key, nowMs: number): boolean { return this.#tokensOf(key, nowMs) >= 1 }
+
+  /** Take tokens for something that has happened already. Those that are missing are a debt. */
+  charge (key: Key, nowMs: number, count: number): void {
+    const tokens = this.#tokensOf(key, nowMs) - count
+    this.#buckets.delete(key)
+    this.#buckets.set(key, { tokens, atMs: nowMs })
+    this.#forgetFull(nowMs)
+  }
+
+  #tokensOf (key: Key, nowMs: number): number {
+    const { perSecond, burst } = this.#rate
+    const { tokens, atMs } = this.#buckets.get(key) ?? { tokens: burst, atMs: nowMs }
+    return Math.min(burst, tokens + Math.max(0, nowMs - atMs) * perSecond / 1_000)
+  }
+
+  #forgetFull (nowMs: number): void {
+    for (const key of this.#buckets.keys()) {
+      if (this.#tokensOf(key, nowMs) < this.#rate.burst) return
       this.#buckets.delete(key)
     }
   }

@@ -2,7 +2,9 @@
  * Names and schemas of the kinds, topics and secrets that more than one package knows. All of them are in the log or on
  * the wire, so they keep their form. Pure.
  */
-export { closedTagIn } from '@hivemind/base'
+export {
+  claimantOfAsk, closedTagIn, isTokenActor, SharedLimit, STORED_SHARE, type Stock, stockRefusal
+} from '@hivemind/base'
 export * from './applications/application.ts'
 export * from './applications/job.ts'
 export * from './applications/logs.ts'

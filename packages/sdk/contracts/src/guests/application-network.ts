@@ -47,6 +47,18 @@ export function freeVxlan (used: Iterable<unknown>): number {
   return vxlan
 }
 
+/** The first address of each subnet that an application can still get, as a number. */
+export function * freeSubnets ({ networks, members }: Omit<NetworkInventory, 'feeds'>): Generator<number, void, void> {
+  const taken = [
+    ...networks.flatMap(({ subnet }) => rangesOf(String(subnet), Number(String(subnet).split('/')[1]))),
+    ...members.flatMap(({ addresses }) => addresses).flatMap(address => rangesOf(address, NODE_PREFIX))
+  ]
+  for (let at = 0; at < SUBNETS.count; at++) {
+    const begin = SUBNETS.first + at * SUBNETS.size
+    if (taken.every(([from, to]) => to <= begin || from >= begin + SUBNETS.size)) yield begin
+  }
+}
+
 /**
  * A network that no other one reaches, encrypted if all hypervisors can do that.
  *
@@ -57,12 +69,7 @@ export function networkDefinition (
   { networks, members, feeds }: NetworkInventory, internal: boolean
 ): Definition | null {
   const offers = [...readFacts(HYPERVISOR_OFFERS, feeds).values()]
-  const taken = [
-    ...networks.flatMap(({ subnet }) => rangesOf(String(subnet), Number(String(subnet).split('/')[1]))),
-    ...members.flatMap(({ addresses }) => addresses).flatMap(address => rangesOf(address, NODE_PREFIX))
-  ]
-  const first = Array.from({ length: SUBNETS.count }, (_, at) => SUBNETS.first + at * SUBNETS.size)
-    .find(begin => taken.every(([from, to]) => to <= begin || from >= begin + SUBNETS.size))
+  const [first] = freeSubnets({ networks, members })
   if (first === undefined || offers.length === 0) return null
   const vxlan = freeVxlan(networks.map(({ vxlan = 1 }) => vxlan))
   return {

@@ -1,0 +1,115 @@
+/**
+ * Shares: how much of a limited thing one caller gets, so that no token can use up what others need. Work in progress
+ * has fixed shares. Of what is stored, a token may have more than its share while much is free. Pure.
+ */
+import { errorFactory, HivemindError } from './error.ts'
+import { errors } from './errors.ts'
+
+export interface Claimant {
+  /** Such as `token:ci`. The tokens of one person have one actor, and so one share. */
+  readonly actor: string
+  readonly isAdmin: boolean
+}
+
+/** Whether a caller has come with an access token. */
+export const isTokenActor = (actor: string): boolean => /^(person|token):/.test(actor)
+
+/** The caller of a role has one share, through whichever node it calls. */
+export const claimantOfAsk = ({ author, isAdmin }: { readonly author: string, readonly isAdmin: boolean }): Claimant =>
+  ({ actor: author.replace(/@[^@]*$/, ''), isAdmin })
+
+export interface Shares {
+  /** What is counted, in the plural. */
+  readonly unit: string
+  readonly all: number
+  /** The most that one token gets, even that of an admin. */
+  readonly each: number
+  /** Whether `each` holds for root on a node too. */
+  readonly bindsRoot?: true
+}
+
+/** The part of a limit on work in progress that only admins get. */
+const RESERVE = 1 / 8
+
+const errorOf = errorFactory(errors)
+
+/** Counts work in progress. */
+export class SharedLimit {
+  readonly #shares: Shares
+  readonly #byPlace = new Map<string, number>()
+  readonly #byClaimant = new Map<string, number>()
+
+  constructor (shares: Shares) { this.#shares = shares }
+
+  get isIdle (): boolean { return this.#byPlace.size === 0 }
+
+  /**
+   * @param place - where the work is, such as `role nginx`; each place has the whole limit
+   * @returns a function that ends the work, and may be called again
+   * @throws {HivemindError} HIVE_BUSY
+   */
+  take (claimant: Claimant, place: string, amount = 1): () => void {
+    const key = `${claimant.actor} ${place}`
+    const refusal = amount === 0 ? null : this.#refusal(claimant, place, this.#byClaimant.get(key) ?? 0, amount)
+    if (refusal !== null) {
+      const hint = 'Try again when some of them have ended.'
+      throw new HivemindError(errorOf('HIVE_BUSY', refusal, { hint }))
+    }
+    const count = (change: number): void => {
+      add(this.#byPlace, place, change)
+      add(this.#byClaimant, key, change)
+    }
+    let held = amount
+    count(held)
+    return () => {
+      count(-held)
+      held = 0
+    }
+  }
+
+  #refusal ({ actor, isAdmin }: Claimant, place: string, own: number, amount: number): string | null {
+    const { unit, all, each, bindsRoot = false } = this.#shares
+    if (own + amount > each && (bindsRoot || isTokenActor(actor)))
+      return `${actor} has ${own} ${unit} at ${place}, and one caller may have ${each}`
+    const used = this.#byPlace.get(place) ?? 0
+    if (used + amount > all) return `${place} has ${used} ${unit}, and at most ${all} are possible`
+    const reserve = isAdmin ? 0 : Math.floor(all * RESERVE)
+    if (used + amount <= all - reserve) return null
+    return `${place} has ${used} ${unit}, and the last ${reserve} of ${all} are kept for admins`
+  }
+}
+
+function add (counts: Map<string, number>, key: string, change: number): void {
+  const count = (counts.get(key) ?? 0) + change
+  if (count === 0) counts.delete(key)
+  else counts.set(key, count)
+}
+
+/** Something that the cluster stores, with the amounts after a change that needs more of it. */
+export interface Stock {
+  readonly unit: string
+  readonly all: number
+  readonly used: number
+  /** What the applications of a deployer have. Operators have nothing of their own, as each may remove everything. */
+  readonly own?: number | undefined
+}
+
+/** A token that has more than this part of something stored must leave the same part free. */
+export const STORED_SHARE = 1 / 4
+/** The parts that other deployers leave to operators and admins, and that operators leave to admins. */
+const STORED_RESERVES = { deployer: 1 / 8, operator: 1 / 16 } as const
+
+/** @returns why the caller gets no more; null if it does */
+export function stockRefusal ({ unit, all, used, own }: Stock, { isAdmin }: Pick<Claimant, 'isAdmin'>): string | null {
+  const found = `the cluster would have ${used} ${unit}`
+  const unlessLeft = (part: number, whom: string): string | null => {
+    const kept = Math.floor(all * part)
+    return used <= all - kept ? null : `${found}, and the last ${kept} of ${all} are kept for ${whom}`
+  }
+  if (used > all) return `${found}, and at most ${all} are possible`
+  if (isAdmin) return null
+  if (own === undefined) return unlessLeft(STORED_RESERVES.operator, 'admins')
+  return own > all * STORED_SHARE
+    ? unlessLeft(STORED_SHARE, `others, because this token would have ${own}`)
+    : unlessLeft(STORED_RESERVES.deployer, 'operators and admins')
+}
