@@ -28,11 +28,11 @@ export const actorFor = (author: string | undefined, writer: string): string => 
   ? writer
   : author.replace(/[^\x20-\x7e]/g, '_').slice(0, ACTOR_MAX - VIA.length - writer.length) + VIA + writer
 
-/** The caller with the token of the local TCP listener, who has the rights of the agent's account. */
-export const LOCAL_TCP_ACTOR = 'token:tcp'
+/** The caller at the local TCP listener, who has the rights of the agent's account. No access token has this name. */
+export const LOCAL_TCP_ACTOR = 'local:tcp'
 
-/** Whether a caller has come with an access token. */
-export const isTokenActor = (actor: string): boolean => /^(person|token):/.test(actor) && actor !== LOCAL_TCP_ACTOR
+/** Whether a caller has the rights of an agent's account, usually root. */
+export const isRootActor = (actor: string): boolean => actor.startsWith('account:') || actor === LOCAL_TCP_ACTOR
 
 /** The account of this process as an actor: `account:root`, or `account:1000` for a user ID without a name. */
 export function accountActor (): string {

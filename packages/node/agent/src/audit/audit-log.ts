@@ -2,13 +2,18 @@
  * The audit log of this agent: refused calls, asks that change something, uses of secrets, and changes of the log level
  * and the trace. Each record is a line of JSON, in `audit.log` of the data directory and in syslog.
  *
+ * Each actor has two budgets, which limit how fast it can fill the disk. Beyond the one for refusals, these are only
+ * counted. An act is always recorded, so beyond the other one, `admit` lets no further act begin.
+ *
  * The agent never waits for the audit log. When a record cannot be written, the agent warns once and goes on.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { appendFile, rename, rm, stat } from 'node:fs/promises'
-import { RateLimit } from '@hivemind/base'
+import { HivemindError, isTokenActor, RateLimit } from '@hivemind/base'
+import { errorFromCode } from '@hivemind/control'
 import type { Log } from '../os/logging.ts'
+import { isRootActor } from './actors.ts'
 
 export interface AuditRecord {
   readonly event: 'call-refused' | 'role-asked' | 'role-refused' | 'role-restarted' | 'secret-used' | 'secret-refused' |
@@ -30,23 +35,42 @@ export interface AuditRecord {
 const FILE = 'audit.log'
 const FILES = 4
 const FILE_BYTES_MAX = 16 * 1024 * 1024
-/**
- * Limits how fast callers can fill the disk; further records are only counted. Callers without a token have a separate
- * limit, so that they cannot crowd out the others.
- */
-const RATE = { perSecond: 50, burst: 1_000 }
+const RATES = {
+  acts: { perSecond: 50, burst: 5_000 },
+  refusals: { perSecond: 5, burst: 1_000 },
+  /** Those of all actors together, because another node can invent actors. */
+  allRefusals: { perSecond: 50, burst: 10_000 }
+} as const
+/** A longer record counts as several. */
+const RECORD_BYTES = 512
+/** How often the numbers of omitted refusals are written. */
+const OMITTED_MS = 10_000
 
 /** The actor of a caller without a valid token. */
 const NOBODY = 'nobody'
+
+/** A token has one budget, from wherever it calls, and so have all strangers. A role has one for each of its nodes. */
+const budgetOf = ({ actor, from }: Pick<AuditRecord, 'actor' | 'from'>): string =>
+  isTokenActor(actor) || actor === NOBODY ? actor : `${actor}@${from}`
+
+/** What the code that carries out audited acts needs. */
+export type Audit = Pick<AuditLog, 'admit' | 'record'>
+
+/** The last of some refusals, with the number of the others. */
+interface OmittedRecord extends AuditRecord { readonly omittedBefore: number }
 
 export class AuditLog {
   readonly #path: string
   readonly #log: Pick<Log, 'warn'>
   readonly #syslog: Pick<Syslog, 'write' | 'close'>
-  readonly #rate = new RateLimit<string>(RATE)
+  readonly #acts = new RateLimit<string>(RATES.acts)
+  readonly #refusals = new RateLimit<string>(RATES.refusals)
+  readonly #allRefusals = new RateLimit<null>(RATES.allRefusals)
+  /** By the budget that was used up; null for that of all actors. */
+  readonly #omitted = new Map<string | null, OmittedRecord>()
+  #omittedTimer: NodeJS.Timeout | undefined
   #lines: string[] = []
   #writing: Promise<void> | null = null
-  #omitted = 0
   #isBroken = false
 
   constructor (
@@ -59,24 +83,48 @@ export class AuditLog {
     this.#syslog = syslog
   }
 
+  /** Call this before an act that may be recorded. Root is always admitted. @throws {HivemindError} HIVE_BUSY */
+  admit (caller: Pick<AuditRecord, 'actor' | 'from'>): void {
+    if (isRootActor(caller.actor) || this.#acts.allows(budgetOf(caller), performance.now())) return
+    const { burst, perSecond } = RATES.acts
+    const message = `${caller.actor} has used up its ${burst} records in the audit log, and gets ${perSecond} more a second`
+    throw new HivemindError({ ...errorFromCode('HIVE_BUSY', message), hint: 'Try again in a moment, at a lower rate.' })
+  }
+
   record (record: AuditRecord): void {
-    const isStranger = record.actor === NOBODY || record.code === 'HIVE_API_UNAUTHENTICATED'
-    if (!this.#rate.take(isStranger ? NOBODY : '', performance.now())) {
-      this.#omitted++
-      return
-    }
-    const omitted = this.#omitted === 0 ? {} : { omittedBefore: this.#omitted }
-    this.#omitted = 0
-    const text = JSON.stringify({ at: new Date().toISOString(), ...record, ...omitted })
-    this.#lines.push(`${text}\n`)
-    this.#syslog.write(text)
-    this.#writing ??= this.#write()
+    const [budget, nowMs] = [budgetOf(record), performance.now()]
+    if (record.code === undefined) this.#acts.charge(budget, nowMs, this.#append(record))
+    else if (!this.#refusals.allows(budget, nowMs)) this.#omit(budget, record)
+    else if (!this.#allRefusals.take(null, nowMs)) this.#omit(null, record)
+    else this.#refusals.charge(budget, nowMs, this.#append(record))
   }
 
   /** Resolves when all records are in the file. */
   async close (): Promise<void> {
+    this.#appendOmitted()
     this.#syslog.close()
     await this.#writing
+  }
+
+  #omit (budget: string | null, record: AuditRecord): void {
+    if (this.#omitted.size === 0) this.#omittedTimer = setTimeout(() => this.#appendOmitted(), OMITTED_MS).unref()
+    const last = this.#omitted.get(budget)
+    this.#omitted.set(budget, { ...record, omittedBefore: last === undefined ? 0 : last.omittedBefore + 1 })
+  }
+
+  #appendOmitted (): void {
+    clearTimeout(this.#omittedTimer)
+    for (const record of this.#omitted.values()) this.#append(record)
+    this.#omitted.clear()
+  }
+
+  /** @returns as how many records it counts */
+  #append (record: AuditRecord): number {
+    const text = JSON.stringify({ at: new Date().toISOString(), ...record })
+    this.#lines.push(`${text}\n`)
+    this.#syslog.write(text)
+    this.#writing ??= this.#write()
+    return Math.ceil(Buffer.byteLength(text) / RECORD_BYTES)
   }
 
   async #write (): Promise<void> {
@@ -147,7 +195,7 @@ export class Syslog {
   }
 
   #start (): ChildProcess {
-    const words = ['--tag', 'hivemind', '--priority', 'authpriv.notice', '--size', '8KiB', '--socket-errors=on']
+    const words = ['--tag', 'hivemind', '--priority', 'authpriv.notice', '--size', '64KiB', '--socket-errors=on']
     const logger = spawn('logger', [...words, '--socket', this.#socket], { stdio: ['pipe', 'ignore', 'pipe'] })
     let problem = ''
     logger.stderr.on('data', chunk => { problem = `${problem}${String(chunk)}`.slice(0, 500) })

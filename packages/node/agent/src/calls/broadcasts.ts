@@ -5,7 +5,7 @@
  * cluster, and limits for the sender.
  */
 import { errorOf } from '@hivemind/api'
-import { HivemindError, LIMITS, type NodeId, RateLimit } from '@hivemind/base'
+import { HivemindError, isTokenActor, LIMITS, type NodeId, RateLimit } from '@hivemind/base'
 import { frameError, type Kernel, stamp } from '@hivemind/kernel'
 import type { Net, NetEvents } from '@hivemind/net'
 import { decodeBroadcast, encodeBroadcast } from '@hivemind/wire'
@@ -16,12 +16,16 @@ export interface Broadcast {
   readonly from: { readonly id: NodeId, readonly name: string }
 }
 
+/** A token leaves half of a node's broadcasts to its roles and to other callers. */
+const TOKEN_RATE = { perSecond: LIMITS.broadcastsPerSecond / 2, burst: LIMITS.broadcastsAtOnce / 2 }
+
 export class Broadcasts {
   readonly #kernel: Readonly<Kernel>
   readonly #listeners = new Set<(broadcast: Broadcast) => void>()
   readonly #rate = new RateLimit<null>({
     perSecond: LIMITS.broadcastsPerSecond, burst: LIMITS.broadcastsAtOnce
   })
+  readonly #tokenRate = new RateLimit<string>(TOKEN_RATE)
   #net: Net | null = null
 
   constructor (kernel: Readonly<Kernel>) { this.#kernel = kernel }
@@ -37,10 +41,11 @@ export class Broadcasts {
   /**
    * Send a value to all nodes, this one included.
    *
+   * @param actor - the caller of the API; none for a role
    * @returns to how many nodes it was sent directly
    * @throws {HivemindError} HIVE_API_TOO_LARGE; HIVE_BUSY after too many. Then it was not sent
    */
-  async send (topic: string, value: unknown): Promise<number> {
+  async send (topic: string, value: unknown, actor = ''): Promise<number> {
     const { broadcastBytesMax, broadcastsPerSecond, broadcastsAtOnce } = LIMITS
     const text = JSON.stringify(value) ?? 'null'
     const bytes = Buffer.byteLength(text)
@@ -49,6 +54,10 @@ export class Broadcasts {
       throw new HivemindError(errorOf('HIVE_API_TOO_LARGE', message, {
         hint: 'Write large data to the log, a feed or a store, and broadcast its name.'
       }))
+    }
+    if (isTokenActor(actor) && !this.#tokenRate.take(actor, performance.now())) {
+      const message = `a token sends at most ${TOKEN_RATE.perSecond} broadcasts a second, ${TOKEN_RATE.burst} after a pause`
+      throw new HivemindError(errorOf('HIVE_BUSY', message))
     }
     if (!this.#rate.take(null, performance.now())) {
       const message = `this node sends at most ${broadcastsPerSecond} broadcasts a second, ${broadcastsAtOnce} after a pause`

@@ -6,9 +6,11 @@
  * arrives and never forwarded, so there are no loops.
  */
 import type { Duplex } from 'node:stream'
-import { errorFactory, HivemindError, type NodeId, sharedErrors } from '@hivemind/base'
+import { setTimeout as delay } from 'node:timers/promises'
+import { type Claimant, errorFactory, HivemindError, type NodeId, SharedLimit, sharedErrors } from '@hivemind/base'
 import { type BulkWriter, type Net, type NetEvents, netErrorOf } from '@hivemind/net'
 import { decodeCall, decodeCallFrame, encodeCall, encodeCallFrame } from '@hivemind/wire'
+import { PEER_SHARES } from './shares.ts'
 
 /** @param signal - aborted when the caller does not want the answer any more */
 export type CallHandler = (input: unknown, from: NodeId, signal: AbortSignal) => AsyncGenerator<unknown, void, void>
@@ -17,11 +19,15 @@ export type CallHandler = (input: unknown, from: NodeId, signal: AbortSignal) =>
 const SERVED_MAX = 512
 /** An idle connection is closed after nine seconds. */
 const IDLE_MS = 3_000
+/** Most calls are short, so one that finds no room waits for it. */
+const ROOM_WAIT = { tries: 20, pauseMs: 100 } as const
 
 const sharedErrorOf = errorFactory(sharedErrors)
 
 export class PeerCalls {
   readonly #handlers = new Map<string, CallHandler>()
+  readonly #calls = new SharedLimit(PEER_SHARES.calls)
+  readonly #tunnels = new SharedLimit(PEER_SHARES.tunnels)
   #net: Net | null = null
   #served = 0
 
@@ -52,15 +58,49 @@ export class PeerCalls {
     }
   }
 
+  /** As `call`, within the share of a caller of the API. @throws {HivemindError} also HIVE_BUSY */
+  async * callFor (
+    claimant: Claimant, to: NodeId, name: string, input: unknown, signal: AbortSignal
+  ): AsyncGenerator<unknown, void, void> {
+    const release = await this.#awaitRoom(claimant, to, signal)
+    signal.addEventListener('abort', release) // A caller that has left may never resume this generator.
+    try {
+      yield * this.call(to, name, input, signal)
+    } finally {
+      signal.removeEventListener('abort', release)
+      release()
+    }
+  }
+
+  async #awaitRoom (claimant: Claimant, to: NodeId, signal: AbortSignal): Promise<() => void> {
+    for (let tries = 1; ; tries++) {
+      signal.throwIfAborted()
+      try {
+        return this.#calls.take(claimant, `node ${to}`)
+      } catch (error) { if (tries === ROOM_WAIT.tries) throw error }
+      await delay(ROOM_WAIT.pauseMs)
+    }
+  }
+
   /** The first value of an answer. */
   async ask (to: NodeId, name: string, input: unknown, signal: AbortSignal): Promise<unknown> {
     for await (const value of this.call(to, name, input, signal)) return value
     throw new HivemindError(netErrorOf('HIVE_NET_REFUSED', `${to} ended the call "${name}" without an answer`))
   }
 
-  /** Connect to the role on another node that has issued a ticket. @throws {HivemindError} HIVE_NET_* */
-  async tunnel (to: NodeId, ticket: string, signal: AbortSignal): Promise<Duplex> {
-    return await this.#runningNet().tunnel(to, Buffer.from(ticket), signal)
+  /**
+   * Connect to the role on another node that has issued a ticket.
+   *
+   * @throws {HivemindError} HIVE_NET_*, HIVE_BUSY
+   */
+  async tunnel (claimant: Claimant, to: NodeId, ticket: string, signal: AbortSignal): Promise<Duplex> {
+    const release = this.#tunnels.take(claimant, `node ${to}`)
+    try {
+      return (await this.#runningNet().tunnel(to, Buffer.from(ticket), signal)).once('close', release)
+    } catch (error) {
+      release()
+      throw error
+    }
   }
 
   #runningNet (): Net {
@@ -150,7 +190,7 @@ const isUnreached = ({ code, details }: HivemindError): boolean =>
 
 /** How a part of the agent finds the voters, and calls them. */
 export interface VoterAccess {
-  readonly calls: Pick<PeerCalls, 'handle' | 'call' | 'tunnel'>
+  readonly calls: Pick<PeerCalls, 'handle' | 'call' | 'callFor' | 'tunnel'>
   readonly voters: () => readonly NodeId[]
   readonly leader: () => NodeId | null
 }

@@ -8,13 +8,13 @@ import type { DebugChange, DebugReport, DebugSettings } from '@hivemind/api'
 import { errorFactory, HivemindError, type NodeId, sharedErrors } from '@hivemind/base'
 import { checkVoterOnly } from '@hivemind/control'
 import { authorAt, callerIn } from '../audit/actors.ts'
-import type { AuditLog } from '../audit/audit-log.ts'
+import type { Audit } from '../audit/audit-log.ts'
 import type { AgentContext } from '../runtime/runtime.ts'
 import type { DebugSwitches } from './debug-switches.ts'
 
 interface DebugCallsOptions extends Pick<AgentContext, 'kernel' | 'runtime' | 'calls'> {
   readonly switches: DebugSwitches
-  readonly audit: Pick<AuditLog, 'record'>
+  readonly audit: Audit
   readonly createReport: () => Promise<DebugReport>
 }
 
@@ -72,6 +72,7 @@ async function change ({ kernel, switches, audit }: DebugCallsOptions, input: Se
   const [{ requestOf }, { errorOf }] = await Promise.all([import('@hivemind/api/requests'), import('@hivemind/api')])
   const checked = requestOf('debug-set').body?.safeParse(input?.change).data as DebugChange | undefined
   if (checked === undefined) throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', 'the change is not valid'))
+  audit.admit(caller)
   switches.change(checked)
   const { logLevel, trace, reason } = checked
   const parts = [logLevel && `log-level ${logLevel}`, trace !== undefined && `trace ${trace ? 'on' : 'off'}`]

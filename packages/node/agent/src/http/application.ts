@@ -11,7 +11,15 @@ import { decodeText, HivemindError, type NodeId, parseJson } from '@hivemind/bas
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
 import type { Log } from '../os/logging.ts'
 import { problemOf } from '../status/problem-details.ts'
-import { ANONYMOUS, authenticate, callerResolver, hostOf, type Transport, tokenHolder } from './auth/authentication.ts'
+import {
+  ANONYMOUS,
+  authenticate,
+  callerResolver,
+  claimantOf,
+  hostOf,
+  type Transport,
+  tokenHolder
+} from './auth/authentication.ts'
 import { authorise, checkAccess } from './auth/authorisation.ts'
 import { guardRemoteCallers } from './auth/remote-callers.ts'
 import { TokenAuthority } from './auth/token-authority.ts'
@@ -58,9 +66,10 @@ export async function openApplication (
 ): Promise<Application> {
   const { tickMs } = node.agentStatus()
   const readIndex = new ReadIndexBatcher(deadlineMs => readIndexOnce({ node, stopping, deadlineMs }))
-  const delegation = peers === undefined
-    ? async (_call: DelegatedCall, denied: HivemindError) => { throw denied }
-    : async (call: DelegatedCall, denied: HivemindError) => await delegate(peers, call, denied)
+  const delegation: Service['delegate'] = async (caller, call, denied) => {
+    if (peers === undefined) throw denied
+    return await delegate(peers, claimantOf(caller), call, denied)
+  }
   const service: Service = {
     node, log, tickMs, logPages: new LogPages(node), readIndex, tokens: new TokenAuthority(node, readIndex),
     changes: new ChangeWatcher(node), reads: new ForwardedReads(node, peers?.calls), delegate: delegation, https,
@@ -68,7 +77,7 @@ export async function openApplication (
   }
   const app = application(log, audit)
   logAccess(app, log)
-  const uses = new TokenUses(node, async call => await delegation(call, NO_VOTER))
+  const uses = new TokenUses(node, async call => await delegation(ANONYMOUS, call, NO_VOTER))
   const authentication = {
     uses, transportOf, token: tcp?.token ?? null, control: () => node.control(), now: () => node.now(),
     isMonitor: (address: string | undefined) => https.isMonitor(address)
@@ -78,9 +87,9 @@ export async function openApplication (
   guardRemoteCallers(app, { https, transportOf, callerOf })
   const load = limitLoad(app, limits, stopping)
   authorise(app)
-  addRoutes(app, service, HANDLERS, load, limits)
+  addRoutes(app, service, HANDLERS, load)
   await app.ready()
-  const upgrades = { service, handlers: HANDLERS, load, limits, callerOf, audit }
+  const upgrades = { service, handlers: HANDLERS, load, callerOf, audit }
   const rpc = new RpcServer(upgrades)
   return {
     load,

@@ -110,7 +110,7 @@ async function stopAll (
   const all = Promise.all(servers.map(close))
   // Idle connections are closed at once, the others when their calls are answered or the grace period is over.
   const sweep = setInterval(() => {
-    if ((loaded()?.load.calls ?? 0) === 0) for (const one of servers) one.closeIdleConnections()
+    if (loaded()?.load.calls.isIdle ?? true) for (const one of servers) one.closeIdleConnections()
   }, 10)
   const cut = setTimeout(() => {
     for (const one of servers) one.closeAllConnections()

@@ -4,7 +4,7 @@
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { type Control, checkVoterOnly } from '@hivemind/control'
 import type { Origin } from '@hivemind/role/protocol'
-import type { AuditLog } from '../audit/audit-log.ts'
+import type { Audit } from '../audit/audit-log.ts'
 import type { ChangeNote } from '../calls/drafts.ts'
 import { askVoters, type PeerCalls } from '../calls/peer-calls.ts'
 import { errorOf } from '../errors.ts'
@@ -75,7 +75,7 @@ const CHANGES: ReadonlySet<keyof VoterRequests> = new Set(['set', 'rotate', 'fou
 const AUDITED: ReadonlySet<keyof VoterRequests> = new Set(['set', 'rotate', 'unlock', 'read', 'write'])
 
 interface VoterClientOptions {
-  readonly audit: Pick<AuditLog, 'record'>
+  readonly audit: Audit
   readonly self: NodeId
   readonly control: () => Pick<Control, 'voters' | 'members' | 'settings' | 'epochs'>
   readonly leader: () => NodeId | null
@@ -105,6 +105,7 @@ export function connectVoters (voter: VoterRequests, options: VoterClientOptions
     try {
       const denied = CHANGES.has(name) ? checkVoterOnly(control(), from, 'change secrets') : null
       if (denied !== null) throw new HivemindError(denied)
+      if (AUDITED.has(name)) audit.admit(record)
       const answer = await voter[name](input as never, from)
       if (AUDITED.has(name)) audit.record({ event: 'secret-used', ...record })
       return answer

@@ -65,6 +65,7 @@ export type Applied = Readonly<
     | 'epochs'
     | 'kinds'
     | 'resources'
+    | 'definitionBytes'
     | 'children'
     | 'keys'
     | 'spellings'

@@ -5,8 +5,9 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { AuditLog, type AuditRecord, Syslog } from '../../src/audit/audit-log.ts'
+import { roleCallHandlers } from '../../src/roles/reach/handlers.ts'
 
 const RECORD: AuditRecord = {
   event: 'call-refused', actor: 'nobody', from: '10.0.0.9', object: 'role-enable', code: 'HIVE_API_UNAUTHENTICATED'
@@ -34,16 +35,68 @@ t.test('a record is in the file and in syslog', async t => {
   t.same(warned, [])
 })
 
-t.test('refused callers without a token do not use up the rate limit of others', async t => {
-  const directory = t.testdir({})
-  const audit = new AuditLog({ file: name => join(directory, name) }, { warn: () => undefined }, {
-    write: () => undefined, close: () => undefined
+type Written = AuditRecord & { readonly omittedBefore?: number }
+const ACT: AuditRecord = { event: 'role-asked', actor: 'token:ci', from: 'a', object: 'hypervisor exec' }
+
+/** An audit log whose clock moves only when the test says so. */
+function frozen (t: Test) {
+  const [directory, clock] = [t.testdir({}), { ms: 0 }]
+  performance.now = () => clock.ms
+  t.teardown(() => Reflect.deleteProperty(performance, 'now'))
+  const audit = new AuditLog({ file: name => join(directory, name) }, { warn () {} }, { write () {}, close () {} })
+  const written = async (): Promise<Written[]> => {
+    await audit.close()
+    return readFileSync(join(directory, 'audit.log'), 'utf8').trim().split('\n').map(line => JSON.parse(line))
+  }
+  return { audit, clock, written }
+}
+
+for (const actor of ['nobody', 'token:noisy']) {
+  t.test(`the refusals of ${actor} are counted beyond its budget, and hide no other record`, async t => {
+    const { audit, written } = frozen(t)
+    const refused = { ...RECORD, actor, code: 'HIVE_API_FORBIDDEN' }
+    for (let count = 0; count < 3_000; count++) audit.record({ ...refused, from: `10.0.0.${count % 200}` })
+    for (const record of [ACT, { ...refused, actor: ACT.actor }]) audit.record(record)
+    t.strictSame((await written()).slice(1_000).map(one => [one.actor, one.event, one.omittedBefore]), [
+      ['token:ci', 'role-asked', undefined], ['token:ci', 'call-refused', undefined], [actor, 'call-refused', 1_999]
+    ])
   })
-  for (let count = 0; count < 2_000; count++) audit.record(RECORD)
-  audit.record({ event: 'secret-used', actor: 'role:dns', from: 'a', object: 'read key' })
-  await audit.close()
-  const lines = readFileSync(join(directory, 'audit.log'), 'utf8').trim().split('\n')
-  t.match(JSON.parse(lines.at(-1) ?? ''), { event: 'secret-used', omittedBefore: Number })
+}
+
+t.test('invented actors get no unlimited number of refusals', async t => {
+  const { audit, written } = frozen(t)
+  for (let count = 0; count < 11_000; count++) audit.record({ ...RECORD, actor: `token:${count}` })
+  t.strictSame((await written()).slice(10_000).map(one => one.omittedBefore), [999])
+})
+
+t.test('every act is recorded, and an actor beyond its budget waits until it has earned them', async t => {
+  const { audit, clock, written } = frozen(t)
+  const root = { ...ACT, actor: 'account:root' }
+  for (let count = 0; count < 5_050; count++) for (const record of [ACT, root]) audit.record(record)
+  t.equal((await written()).length, 10_100)
+  clock.ms = 1_000
+  t.throws(() => audit.admit({ ...ACT, from: 'b' }), { code: 'HIVE_BUSY' })
+  for (const other of [root, { ...ACT, actor: 'person:ann' }]) t.doesNotThrow(() => audit.admit(other))
+  clock.ms = 1_020
+  t.doesNotThrow(() => audit.admit(ACT))
+})
+
+t.test('an ask beyond the budget does not reach its role, unless it only reads', async t => {
+  const { audit, written } = frozen(t)
+  for (let count = 0; count < 600; count++) audit.record({ ...ACT, object: 'x'.repeat(4_500) })
+  const asked: string[] = []
+  const { 'role-ask': handler } = roleCallHandlers({
+    self: 'a', audit, control: () => ({ voters: ['a'], members: new Map() }),
+    roles: async () => ({ ask: async (_role: string, ask: string) => asked.push(ask) })
+  } as never)
+  const send = async (ask: string, readsOnly: boolean): Promise<unknown> => {
+    const request = { role: 'hypervisor', ask, readsOnly, deadlineMs: 1_000, author: ACT.actor }
+    return await handler?.(request, 'a' as never, new AbortController().signal).next()
+  }
+  await t.rejects(send('exec', false), { code: 'HIVE_BUSY', details: { changed: 'no' } })
+  await send('logs', true)
+  t.strictSame(asked, ['logs'])
+  t.match((await written()).at(-1), { event: 'role-refused', object: 'hypervisor exec', code: 'HIVE_BUSY' })
 })
 
 t.test('without a disk and a syslog the agent warns once about each, and goes on', async t => {

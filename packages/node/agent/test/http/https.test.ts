@@ -108,17 +108,19 @@ t.test('a voter that does not answer in time is no internal error', async t => {
   const calls = {
     handle: () => undefined,
     tunnel: () => Promise.reject(new Error('a delegated call needs no tunnel')),
-    async * call (_to: NodeId, _name: string, _input: unknown, signal: AbortSignal) {
+    call: () => { throw new Error('a delegated call counts for its caller') },
+    async * callFor (_claimant: unknown, _to: NodeId, _name: string, _input: unknown, signal: AbortSignal) {
       await once(signal, 'abort')
       yield signal.throwIfAborted()
     }
   }
   const voter = nodeId('12D3KooWvoter')
   const denied = new HivemindError(errorOf('HIVE_API_FORBIDDEN', 'denied'))
+  const claimant = { actor: 'token:ci', isAdmin: false }
   const call = { route: 'task-add', token: '', deadlineMs: 1 } as const
   const running = setInterval(() => {}, 1_000) // As an agent does: the deadline keeps no process alive.
   t.teardown(() => clearInterval(running))
-  await t.rejects(delegate({ calls, voters: () => [voter], leader: () => voter }, call, denied), {
+  await t.rejects(delegate({ calls, voters: () => [voter], leader: () => voter }, claimant, call, denied), {
     code: 'HIVE_TIMEOUT', details: { changed: 'unknown' }
   })
 })

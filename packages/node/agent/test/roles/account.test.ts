@@ -80,7 +80,7 @@ function runRole (t: Test, dataDirectory: string, over: Partial<Role>, code: str
   const write = (_fields: object, line: string): void => { lines.push(line) }
   const roles = new Roles({
     backup: { create: async () => { throw new Error('this node has no log') }, recoveryKeys: () => [] },
-    audit: { record () {} }, reach: async () => { throw new Error('there are no other nodes') },
+    audit: { admit () {}, record () {} }, reach: async () => { throw new Error('there are no other nodes') },
     problems: async () => ({ problems: [], complete: true }),
     self: { id: SELF, name: 'a' }, dataDirectory, control: () => control, now: () => wallMs(0),
     degraded: () => false, isBlocked: () => false, log: { info: write, warn: write } as never,

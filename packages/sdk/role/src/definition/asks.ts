@@ -33,7 +33,7 @@ export interface AskContext<Config, View = unknown> extends Context<Config, View
   readonly isHolder: boolean
 }
 
-export interface AskOptions<Input = never> extends PermissionOptions<Input> {
+export interface AskOptions<Input = never, View = never> extends PermissionOptions<Input> {
   /** Whether it changes nothing, so that callers with read access may use it. */
   readonly reads?: boolean
   /** Whether it is about the node that answers, so that no agent sends it to a node that the caller did not name. */
@@ -46,7 +46,7 @@ export interface AskOptions<Input = never> extends PermissionOptions<Input> {
    * An ask that changes something is in the audit log with its caller, and without its input. A function says what it
    * is about, such as a name, and nothing secret. False leaves it out, for keystrokes and the like.
    */
-  readonly audit?: false | ((input: Input) => string)
+  readonly audit?: false | ((input: Input, context: { readonly view: View }) => string)
 }
 
 /** A request that the role answers on its node: `hivemind role ask`. */
@@ -68,7 +68,7 @@ export interface CallableAsk<Config, View> extends Ask<Config, View> {
 export const defineAsk = <Schema extends z.ZodType, Config = unknown, View = unknown>(
   input: Schema,
   answer: (input: z.output<Schema>, context: AskContext<Config, View>) => unknown,
-  { fromLog = false, local = false, ...options }: AskOptions<z.output<Schema>> = {}
+  { fromLog = false, local = false, ...options }: AskOptions<z.output<Schema>, NoInfer<View>> = {}
 ): CallableAsk<Config, View> => Object.assign(answer.bind(null), {
   ...options, input, reads: options.reads ?? (fromLog || options.needs === 'viewer'), local, fromLog, answer
 })

@@ -84,6 +84,9 @@ const origin = z.object({ author: id.optional(), reason: text.optional() })
 const cause = z.string().max(128)
 export type Origin = z.output<typeof origin>
 
+/** Characters that an audit record says about an ask. The longest path fits, so that no padding can hide its end. */
+export const AUDITED_MAX = 5_000
+
 /** Who sends an ask, and how. */
 const askTerms = origin.extend({
   /** The caller has read access only. */
@@ -211,7 +214,7 @@ export const fromRole = z.discriminatedUnion('type', [
   }),
   origin.extend({ type: z.literal('propose'), id: index, fence: index.min(1), fact, cause }),
   /** An ask that changes something begins: for the audit log. */
-  origin.extend({ type: z.literal('asked'), ask: z.string().max(64), about: z.string().max(256) }),
+  origin.extend({ type: z.literal('asked'), ask: z.string().max(64), about: z.string().max(AUDITED_MAX) }),
   /** All facts of this node on a topic. */
   z.object({ type: z.literal('publish'), topic, facts: z.record(z.string(), z.unknown()) }),
   /** All observations of resources, by id. */

@@ -61,12 +61,14 @@ export const afterChanges = (error: unknown): HivemindError =>
 export const isInterruption = (error: unknown): boolean =>
   error instanceof TypeError || error instanceof ReferenceError || askError(error).code === 'HIVE_ROLE_REVOKED'
 
+const ASK_ERRORS: readonly string[] = ['HIVE_ROLE_DECLINED', 'HIVE_ROLE_INCOMPLETE', 'HIVE_ROLE_FORBIDDEN', 'HIVE_BUSY']
+
 /** What the caller gets for an error that the code of an ask has thrown. */
 export function askError (error: unknown): HivemindError {
   if (error instanceof HivemindError) return error
   // A role with a copy of this package has a class of its own.
   const { details } = (error ?? {}) as Partial<HivemindError>
-  return details && ['HIVE_ROLE_DECLINED', 'HIVE_ROLE_INCOMPLETE', 'HIVE_ROLE_FORBIDDEN'].includes(details.code)
+  return details && ASK_ERRORS.includes(details.code)
     ? new HivemindError(details)
     : roleError('HIVE_ROLE_DECLINED', programmingErrorMessage(error).slice(0, 1_000))
 }

@@ -13,7 +13,7 @@ import { SECRET_REQUEST, SECRET_WRITE_REQUEST } from '../context/secrets.ts'
 import { BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from '../context/writes.ts'
 import type { Ask } from '../definition/asks.ts'
 import { errorFrom, roleError } from '../errors.ts'
-import type { AskTerms, Origin } from '../protocol/messages.ts'
+import { type AskTerms, AUDITED_MAX, type Origin } from '../protocol/messages.ts'
 import type { Cluster, LogPosition, ResourceRow, RoleFact, Self } from '../state/state.ts'
 import type { LastRuns } from './last-runs.ts'
 import type { Lease } from './lease.ts'
@@ -98,10 +98,12 @@ export const attributingHost = (
 
 /** Tell the agent, for its audit log, that an ask begins. Nothing of the input is told unless the ask says what. */
 export function auditAsk (
-  { emit }: RunnerHost, name: string, { reads, audit }: Ask, input: never, { author, reason, dryRun }: AskCaller
+  { emit }: RunnerHost, name: string, { reads, audit }: Ask, input: never, { author, reason, dryRun }: AskCaller,
+  context: { readonly view: unknown }
 ): void {
   if (reads || audit === false || author === undefined || dryRun === true) return
-  emit({ type: 'asked', ask: name, about: String(audit?.(input) ?? '').slice(0, 256), author, reason })
+  const about = String(audit?.(input, context as never) ?? '').slice(0, AUDITED_MAX)
+  emit({ type: 'asked', ask: name, about, author, reason })
 }
 
 /** A dry run reads the resources that it has written. The log has none of them, so only the first write is checked. */

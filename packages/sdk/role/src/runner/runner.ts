@@ -210,7 +210,7 @@ export class Runner {
     const signal = AbortSignal.any([this.signal, caller.signal])
     const context = this.#context(state, signal, { view, host: hostForAsk(this.#host, caller) })
     try {
-      auditAsk(this.#host, name, ask, input, caller)
+      auditAsk(this.#host, name, ask, input, caller, context)
       return await ask.answer(input, Object.assign(context, { caller: callerOf(caller), dryRun, isHolder: !standby }))
     } catch (error) { throw askError(error) }
   }

@@ -8,7 +8,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { READ_ONLY_HEADER, readAccessToken } from '@hivemind/api'
-import { parsePeerAddress, type TokenScope } from '@hivemind/base'
+import { type Claimant, parsePeerAddress, type TokenScope } from '@hivemind/base'
 import { authorityOf, type Control, hasProof, type Member, type TokenPermission } from '@hivemind/control'
 import type { FastifyInstance } from 'fastify'
 import { accountActor, LOCAL_TCP_ACTOR } from '../../audit/actors.ts'
@@ -49,6 +49,10 @@ declare module 'fastify' {
 export const ANONYMOUS: Caller = { name: 'nobody', actor: 'nobody', permission: null, token: '' }
 const SOCKET_PEER: Caller = { name: 'unix', actor: accountActor(), permission: 'admin', token: '', isLocal: true }
 const BEARER: Caller = { name: 'tcp', actor: LOCAL_TCP_ACTOR, permission: 'admin', token: '', isLocal: true }
+
+/** Whose share of a limit a call takes. */
+export const claimantOf = ({ actor, permission }: Pick<Caller, 'actor' | 'permission'>): Claimant =>
+  ({ actor, isAdmin: permission === 'admin' })
 
 export interface AuthenticationOptions {
   /** Which listener a request came from. */

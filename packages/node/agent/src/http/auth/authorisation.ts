@@ -12,6 +12,7 @@ import { MONITOR_ROUTES } from '../../generated/routes.ts'
 import type { Applied, LocalNode } from '../../status/local-node.ts'
 import { type Caller, localTokenHolder } from './authentication.ts'
 import { closedOperation, closedPartOf } from './operator-writes.ts'
+import { checkReserves } from './reserves.ts'
 
 declare module 'fastify' {
   interface FastifyContextConfig { route?: RouteName }
@@ -57,14 +58,16 @@ export function checkAccess (caller: Caller, route: RouteName | undefined): void
  * Check the content of an entry. Operators may write resources and tasks, except those that are reserved for admins.
  * In the kinds of shipped roles, they may write only what the catalogue lists. Every entry of a caller passes here.
  *
- * @throws {HivemindError} HIVE_API_FORBIDDEN
+ * @throws {HivemindError} HIVE_API_FORBIDDEN; as `checkReserves`
  */
 export function checkDraft (caller: Caller, control: Applied, draft: Draft): void {
-  const part = caller.permission === 'admin' ? null : adminsPartOf(control, draft) ?? closedPartOf(control, draft)
+  if (caller.permission === 'admin') return
+  const part = adminsPartOf(control, draft) ?? closedPartOf(control, draft)
   if (part !== null) requirePermission(caller, 'admin', part)
+  checkReserves(control, draft)
 }
 
-/** Check what no entry shows, such as who has chosen an ID. @throws {HivemindError} as `checkDraft` */
+/** Check what no entry shows, such as who has chosen an ID. @throws {HivemindError} HIVE_API_FORBIDDEN */
 export function checkOperation (caller: Caller, control: Applied, kind: string, operation: Operation): void {
   const part = closedOperation(control, kind, operation)
   if (part !== null) requirePermission(caller, 'admin', part)

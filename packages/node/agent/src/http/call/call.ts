@@ -30,7 +30,7 @@ export interface Service {
   readonly https: HttpsPort
   readonly peers?: VoterAccess | undefined
   /** Have a voter carry out a call that this node may not. @throws {HivemindError} its error, or `denied` */
-  readonly delegate: (call: DelegatedCall, denied: HivemindError) => Promise<unknown>
+  readonly delegate: (caller: Caller, call: DelegatedCall, denied: HivemindError) => Promise<unknown>
   /** Aborted when the server starts to stop: streams end, and new calls are refused. */
   readonly stopping: AbortSignal
 }

@@ -3,7 +3,7 @@
  * Their call is then carried out by a voter, which checks the token itself.
  */
 import { errorOf, type RouteName } from '@hivemind/api'
-import { HivemindError, type NodeId } from '@hivemind/base'
+import { type Claimant, HivemindError, type NodeId } from '@hivemind/base'
 import { askVoters, type VoterAccess } from '../../calls/peer-calls.ts'
 import { Streamed } from '../streams/streamed.ts'
 
@@ -44,13 +44,13 @@ export function answerDelegated (
  * @throws {HivemindError} the error of the voter; `denied` when none can be reached; HIVE_TIMEOUT
  */
 export async function delegate (
-  { calls, voters, leader }: VoterAccess, call: DelegatedCall, denied: HivemindError
+  { calls, voters, leader }: VoterAccess, claimant: Claimant, call: DelegatedCall, denied: HivemindError
 ): Promise<unknown> {
   const ended = new AbortController()
   const timer = setTimeout(() => ended.abort(), call.deadlineMs)
   try {
     return await askVoters({ voters: voters(), first: [leader()], unreached: () => denied }, async id =>
-      await answerIn(calls.call(id, API_CALL, call, ended.signal), ended))
+      await answerIn(calls.callFor(claimant, id, API_CALL, call, ended.signal), ended))
   } catch (error) {
     if (error instanceof HivemindError || !ended.signal.aborted) throw error
     const message = `no voter answered within ${call.deadlineMs} ms`

@@ -1,19 +1,19 @@
 /**
- * Load limits: how many calls, bytes of request bodies and streams the server accepts at once. Beyond them it answers
- * HIVE_BUSY with Retry-After. One token may use half of each limit.
+ * Load limits: how many connections, calls, bytes of request bodies and streams the server accepts at once, in all and
+ * from one token. Beyond them it answers HIVE_BUSY with Retry-After.
  */
+import type { Socket } from 'node:net'
 import { API_LIMITS, errorOf, PATHS } from '@hivemind/api'
-import { HivemindError, LIMITS } from '@hivemind/base'
+import { HivemindError, isTokenActor, LIMITS, SharedLimit } from '@hivemind/base'
 import type { FastifyInstance } from 'fastify'
-import { TokenBudget } from '../../calls/token-budget.ts'
+import { type Caller, claimantOf } from '../auth/authentication.ts'
 
-/** The calls, the bytes of request bodies and the streams that are in progress. */
-export interface Load {
-  calls: number
-  bodyBytes: number
-  streams: number
-  readonly byToken: Readonly<Record<keyof LoadLimits, TokenBudget>>
+/** What is in progress. */
+export interface Load extends Readonly<Record<keyof LoadLimits | 'connections', SharedLimit>> {
+  readonly countedSockets: WeakSet<Socket>
 }
+
+type Who = Pick<Caller, 'actor' | 'permission'>
 
 export interface LoadLimits { readonly calls: number, readonly bodyBytes: number, readonly streams: number }
 export const LOAD_LIMITS: LoadLimits = {
@@ -21,6 +21,9 @@ export const LOAD_LIMITS: LoadLimits = {
   bodyBytes: API_LIMITS.bodyBytesPendingMax,
   streams: API_LIMITS.streamsMax
 }
+
+/** What the HTTPS port has left beside the connections of strangers. */
+const TOKEN_CONNECTIONS_MAX = 1_792
 
 /** The value of the header Retry-After, in seconds. */
 const RETRY_AFTER = '1'
@@ -32,13 +35,21 @@ const HERE = 'this agent'
  * @returns the present load, kept up to date
  */
 export function limitLoad (app: FastifyInstance, limits: LoadLimits, stopping: AbortSignal): Load {
-  const byToken = {
-    calls: new TokenBudget(limits.calls / 2, 'calls in progress'),
-    bodyBytes: new TokenBudget(limits.bodyBytes / 2, 'bytes of request bodies'),
-    streams: new TokenBudget(limits.streams / 2, 'open streams')
+  const halved = (all: number, unit: string): SharedLimit => new SharedLimit({ unit, all, each: all / 2 })
+  const load: Load = {
+    calls: halved(limits.calls, 'calls in progress'),
+    bodyBytes: halved(limits.bodyBytes, 'bytes of request bodies'),
+    streams: halved(limits.streams, 'open streams'),
+    connections: halved(TOKEN_CONNECTIONS_MAX, 'connections'),
+    countedSockets: new WeakSet()
   }
-  const load: Load = { calls: 0, bodyBytes: 0, streams: 0, byToken }
   app.addHook('onRequest', async (request, reply) => {
+    try {
+      admitConnection(load, request.caller, request.socket)
+    } catch (error) {
+      reply.header('connection', 'close')
+      throw error
+    }
     const { route } = request.routeOptions.config
     if (route !== undefined && PATHS[route].access === 'probe') return
     if (stopping.aborted) {
@@ -49,7 +60,7 @@ export function limitLoad (app: FastifyInstance, limits: LoadLimits, stopping: A
     // before their body is read, or sign in with a small body.
     if (request.caller.permission === null) return
     const bytes = bodyBytesOf(request.headers['content-length'], request.headers['transfer-encoding'])
-    reply.raw.once('close', admitCall(load, limits, request.caller.actor, bytes))
+    reply.raw.once('close', admitCall(load, request.caller, bytes))
   })
   app.addHook('onSend', async (_request, reply) => {
     if (reply.statusCode === 429 || reply.statusCode === 503) reply.header('retry-after', RETRY_AFTER)
@@ -58,50 +69,37 @@ export function limitLoad (app: FastifyInstance, limits: LoadLimits, stopping: A
   return load
 }
 
+/** Count a connection, until it closes, for the first token that uses it. @throws {HivemindError} HIVE_BUSY */
+export function admitConnection ({ connections, countedSockets }: Load, caller: Who, socket: Socket): void {
+  if (!isTokenActor(caller.actor) || socket.destroyed || countedSockets.has(socket)) return
+  socket.once('close', connections.take(claimantOf(caller), HERE))
+  countedSockets.add(socket)
+}
+
 /**
  * Count a call and its body as in progress.
  *
  * @returns a function that ends it
  * @throws {HivemindError} HIVE_BUSY
  */
-export function admitCall (load: Load, limits: LoadLimits, actor: string, bytes: number): () => void {
-  if (load.calls >= limits.calls) throw busy(`${load.calls} calls are in progress, at most ${limits.calls} are allowed`)
-  if (bytes > 0 && load.bodyBytes + bytes > limits.bodyBytes) {
-    throw busy(`request bodies of ${load.bodyBytes} bytes are in progress, at most ${limits.bodyBytes} are allowed`)
-  }
-  const endCall = load.byToken.calls.take(actor, HERE)
-  let endBody: () => void
+export function admitCall ({ calls, bodyBytes }: Load, caller: Who, bytes: number): () => void {
+  const claimant = claimantOf(caller)
+  const endCall = calls.take(claimant, HERE)
   try {
-    endBody = load.byToken.bodyBytes.take(actor, HERE, bytes)
+    const endBody = bodyBytes.take(claimant, HERE, bytes)
+    return () => {
+      endCall()
+      endBody()
+    }
   } catch (error) {
     endCall()
     throw error
   }
-  load.calls++
-  load.bodyBytes += bytes
-  return () => {
-    endCall()
-    endBody()
-    load.calls--
-    load.bodyBytes -= bytes
-  }
 }
 
 /** Count a stream as open. @returns a function that ends it. @throws {HivemindError} HIVE_BUSY */
-export function openStream (load: Load, limits: LoadLimits, actor: string): () => void {
-  if (load.streams >= limits.streams) {
-    throw busy(`${load.streams} streams are open, at most ${limits.streams} are allowed`)
-  }
-  const end = load.byToken.streams.take(actor, HERE)
-  load.streams++
-  return () => {
-    end()
-    load.streams--
-  }
-}
+export const openStream = ({ streams }: Load, caller: Who): () => void => streams.take(claimantOf(caller), HERE)
 
 /** A body of unknown length counts as one of the maximum length. */
 const bodyBytesOf = (length: string | undefined, encoding: string | undefined): number =>
   encoding !== undefined ? API_LIMITS.bodyBytesMax : Math.min(Number(length ?? 0) || 0, API_LIMITS.bodyBytesMax)
-
-const busy = (message: string): HivemindError => new HivemindError(errorOf('HIVE_BUSY', message))

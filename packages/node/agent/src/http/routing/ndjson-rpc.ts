@@ -31,7 +31,7 @@ import { Streamed } from '../streams/streamed.ts'
 import { AccessLogSampler, type CallRecord } from './access-log.ts'
 import { auditError, detailsOf } from './failed-calls.ts'
 import { checkValueCount, countValues } from './json-limit.ts'
-import { admitCall, type Load, type LoadLimits } from './load-limits.ts'
+import { admitCall, admitConnection, type Load } from './load-limits.ts'
 import { carryOut, parseDeadline } from './router.ts'
 
 /** Not imported: importing reads all exports of `node:http`, which loads a WebSocket client (14 MB). */
@@ -44,7 +44,6 @@ export interface RpcServerOptions {
   readonly service: Service
   readonly handlers: Handlers
   readonly load: Load
-  readonly limits: LoadLimits
   readonly callerOf: (request: IncomingMessage) => Caller
   readonly audit: Pick<AuditLog, 'record'> | undefined
 }
@@ -70,9 +69,13 @@ export class RpcServer {
 
   /** Upgrade an HTTP connection, or decline. */
   upgrade (request: IncomingMessage, socket: Duplex, head: Buffer): void {
-    const { callerOf, service: { https, stopping } } = this.#options
+    const { callerOf, load, service: { https, stopping } } = this.#options
     if (request.url !== CALLS_PATH || request.headers.upgrade !== CALLS_PROTOCOL) return decline(socket, 400)
-    if (callerOf(request).permission === null) return decline(socket, 401)
+    const caller = callerOf(request)
+    if (caller.permission === null) return decline(socket, 401)
+    try {
+      admitConnection(load, caller, request.socket)
+    } catch { return decline(socket, 503) }
     https.recognise(request.socket)
     if (stopping.aborted || this.#connections.size >= API_LIMITS.streamsMax) return decline(socket, 503)
     socket.write(`HTTP/1.1 101 Switching Protocols\r\nconnection: Upgrade\r\nupgrade: ${CALLS_PROTOCOL}\r\n\r\n`)
@@ -168,7 +171,7 @@ class RpcConnection {
     name: RouteName | null, caller: Caller, line: RpcRequest, bytes: number,
     { id, head: reply }: { readonly id: string, readonly head: ReplyHead }
   ): Promise<unknown> {
-    const { service, handlers, load, limits } = this.#options
+    const { service, handlers, load } = this.#options
     if (name === null || !hasOneAnswer(name)) {
       const found = String(line.call).slice(0, 60)
       throw new HivemindError(errorOf('HIVE_API_NO_ROUTE', `there is no call "${found}" with a single answer`))
@@ -176,7 +179,7 @@ class RpcConnection {
     checkAccess(caller, name)
     if (service.stopping.aborted)
       throw new HivemindError(errorOf('HIVE_AGENT_STOPPING', 'the agent is shutting down'))
-    const done = admitCall(load, limits, caller.actor, line.body === undefined ? 0 : bytes)
+    const done = admitCall(load, caller, line.body === undefined ? 0 : bytes)
     try {
       const { params, query = {}, body } = line
       const deadlineMs = parseDeadline(line.deadlineMs, service.tickMs)

@@ -6,20 +6,14 @@ import { HivemindError } from '@hivemind/base'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { type Call, defaultDeadlineMs, type Handlers, type Service } from '../call/call.ts'
 import { Streamed } from '../streams/streamed.ts'
-import { type Load, type LoadLimits, openStream } from './load-limits.ts'
+import { type Load, openStream } from './load-limits.ts'
 
 /** The longest deadline that a caller may set. */
 const DEADLINE_MS_MAX = 600_000
 /** The largest body for a route that needs no token. */
 const OPEN_BODY_BYTES_MAX = 4_096
 
-export function addRoutes (
-  app: FastifyInstance,
-  service: Service,
-  handlers: Handlers,
-  load: Load,
-  limits: LoadLimits
-): void {
+export function addRoutes (app: FastifyInstance, service: Service, handlers: Handlers, load: Load): void {
   for (const name of Object.keys(PATHS) as RouteName[]) {
     const { method, path } = PATHS[name]
     const url = path.replace(/\{(\w+)\}/g, ':$1')
@@ -35,7 +29,7 @@ export function addRoutes (
         const answer = await carryOut(name, service, handlers, given)
         if (!(answer instanceof Streamed)) return answer
         try {
-          return await send(answer, service, reply, openStream(load, limits, caller.actor))
+          return await send(answer, service, reply, openStream(load, caller))
         } catch (error) {
           answer.pieces(AbortSignal.abort()) // Tell its source, such as a role, that nobody will read the stream.
           throw error
@@ -73,7 +67,7 @@ export async function carryOut (
     const mayDelegate = token !== '' || permissionOf(name) === 'none'
     if (!(error instanceof HivemindError) || error.code !== 'HIVE_WRITE_DENIED' || !mayDelegate) throw error
     const { accept = '' } = given.request.headers
-    return await service.delegate({ route: name, params, query, body, token, deadlineMs, accept }, error)
+    return await service.delegate(call.caller, { route: name, params, query, body, token, deadlineMs, accept }, error)
   }
 }
 

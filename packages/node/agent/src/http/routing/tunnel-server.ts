@@ -15,14 +15,14 @@ import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws'
 import { connectToRole, relay } from '../../calls/tunnel-relay.ts'
 import { explainRefusedTunnel } from '../../compat.ts'
 import { problemOf } from '../../status/problem-details.ts'
-import { type Caller, localTokenHolder } from '../auth/authentication.ts'
+import { type Caller, claimantOf, localTokenHolder } from '../auth/authentication.ts'
 import { checkAccess } from '../auth/authorisation.ts'
 import { ERROR_MS, hasLostRights, RECHECK_MS } from '../auth/remote-callers.ts'
 import { findMember } from '../call/lookups.ts'
 import { logCall, requestIdOf } from './access-log.ts'
 import { auditError, detailsOf } from './failed-calls.ts'
 import { checkValueCount, countValues } from './json-limit.ts'
-import { admitCall, openStream } from './load-limits.ts'
+import { admitCall, admitConnection, openStream } from './load-limits.ts'
 import { type RpcServerOptions, rejectPrototypeKey } from './ndjson-rpc.ts'
 import { endWithProblem } from './raw-problem.ts'
 import { carryOut, parseDeadline } from './router.ts'
@@ -67,7 +67,7 @@ export class TunnelConnection {
   }
 
   #admit (): void {
-    const { load, limits, service: { https, stopping } } = this.#options
+    const { load, service: { https, stopping } } = this.#options
     const { socket, headers } = this.#request
     checkAccess(this.#caller, ROUTE)
     // Browsers let every site open a WebSocket, and always name that site. Not even the console needs a tunnel.
@@ -76,9 +76,10 @@ export class TunnelConnection {
       throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', 'a web page may not open a tunnel', { hint }))
     }
     if (stopping.aborted) throw new HivemindError(errorOf('HIVE_AGENT_STOPPING', 'the agent is shutting down'))
+    admitConnection(load, this.#caller, socket)
     https.recognise(socket)
-    socket.once('close', openStream(load, limits, this.#caller.actor))
-    void this.#opening.promise.then(admitCall(load, limits, this.#caller.actor, API_LIMITS.tunnelMessageBytesMax))
+    socket.once('close', openStream(load, this.#caller))
+    void this.#opening.promise.then(admitCall(load, this.#caller, API_LIMITS.tunnelMessageBytesMax))
   }
 
   /** Cut the connection when the agent stops, the caller loses its rights, or the client is lost or late. */
@@ -153,7 +154,8 @@ export class TunnelConnection {
     const id = findMember({ node }, name)?.id
     if (id === undefined) throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', `this agent does not know ${name} yet`))
     if (id === node.view().self || peers === undefined) return connectToRole(ticket)
-    return await peers.calls.tunnel(id, ticket, signal).catch(error => { throw explainRefusedTunnel(error, name) })
+    return await peers.calls.tunnel(claimantOf(this.#caller), id, ticket, signal)
+      .catch(error => { throw explainRefusedTunnel(error, name) })
   }
 
   /** Record an error, and return what the client is told. */

@@ -5,11 +5,11 @@
  * answer. Any other role that cannot be asked is skipped, and the log then checks only the form of the resource.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { HivemindError } from '@hivemind/base'
+import { HivemindError, SharedLimit } from '@hivemind/base'
 import { operatorRightsOf } from '@hivemind/catalogue'
 import type { Role } from '@hivemind/control'
 import { CHECK_RESOURCE, type ResourceRow, type ResourceVerdict } from '@hivemind/role/protocol'
-import { ROLE_BUDGETS, TokenBudget } from '../../calls/token-budget.ts'
+import { ROLE_SHARES } from '../../calls/shares.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { type CheckTerms, shippedOwnerOf, uncheckedError } from './shipped-kinds.ts'
 import type { StandbyProcesses } from './standby-process.ts'
@@ -40,7 +40,7 @@ export class ResourceChecks {
   readonly #standby: StandbyProcesses
   /** Roles, with their revision, whose code checks no resources. */
   readonly #withoutCheck = new Set<string>()
-  readonly #budget = new TokenBudget(ROLE_BUDGETS.checks, 'unchecked writes')
+  readonly #checks = new SharedLimit(ROLE_SHARES.checks)
 
   constructor (control: NodeServices['control'], running: ReadonlyMap<string, Process>, standby: StandbyProcesses) {
     this.#control = control
@@ -89,7 +89,7 @@ export class ResourceChecks {
     for (let pauseMs = BUSY_MS; ; pauseMs = Math.min(2 * pauseMs, BUSY_MS_MAX)) {
       let release = (): void => {}
       try {
-        release = this.#budget.take(actor, `role ${role.id}`)
+        release = this.#checks.take({ actor, isAdmin }, `role ${role.id}`)
         const timeMs = isGuard ? Math.max(1, Math.round(endMs - performance.now())) : CHECK_MS
         return await (holder ?? this.#standbyOf(role, resource.kind)).ask(CHECK_RESOURCE, input, true, timeMs) as Answer
       } catch (error) {

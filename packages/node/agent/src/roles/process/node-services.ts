@@ -10,7 +10,7 @@ import type { Publication } from '@hivemind/feed'
 import type { Answer, EndedGrant, Request } from '@hivemind/kernel'
 import type { ClusterProblems } from '@hivemind/role/protocol'
 import type { Wal } from '@hivemind/wal'
-import type { AuditLog } from '../../audit/audit-log.ts'
+import type { Audit } from '../../audit/audit-log.ts'
 import type { Broadcasts } from '../../calls/broadcasts.ts'
 import type { PeerCalls } from '../../calls/peer-calls.ts'
 import type { Logger } from '../../os/logging.ts'
@@ -21,7 +21,7 @@ export interface NodeServices {
   readonly self: { readonly id: NodeId, readonly name: string }
   readonly dataDirectory: string
   readonly log: Pick<Logger, 'info' | 'warn'>
-  readonly audit: Pick<AuditLog, 'record'>
+  readonly audit: Audit
   readonly now: () => WallMs
 
   /** The applied state. */
@@ -50,7 +50,7 @@ export interface NodeServices {
   /** The latest known host facts of a member; null for none. */
   readonly hostFacts: (member: NodeId) => ReadonlyMap<string, Uint8Array> | null
 
-  readonly calls: Pick<PeerCalls, 'call'>
+  readonly calls: Pick<PeerCalls, 'call' | 'callFor'>
   readonly broadcasts: Pick<Broadcasts, 'send' | 'listen'>
   readonly problems: () => Promise<ClusterProblems>
   readonly readSecret: (request: SecretReadRequest) => Promise<SecretRead>

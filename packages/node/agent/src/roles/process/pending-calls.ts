@@ -8,8 +8,9 @@ import { errors as kernelErrors } from '@hivemind/kernel'
 import {
   type ActionRequest, type ActionResult, type FromAgent, type FromRole, type LogPosition, roleErrorOf, roleErrors
 } from '@hivemind/role/protocol'
+import { ROLE_SHARES } from '../../calls/shares.ts'
 
-const PENDING_CALLS_MAX = 64
+const PENDING_CALLS_MAX = ROLE_SHARES.requests.all
 /** A role passes on the errors of its own writes, such as that of a lost quorum. */
 const ERRORS = { ...kernelErrors, ...roleErrors }
 const errorOf = errorFactory(ERRORS)

@@ -2,7 +2,7 @@
  * Answers calls about the roles of this node, from here and from other agents: asks, status, messages, commands, facts.
  * The permission that another node claims for its caller counts only if that node is a voter.
  */
-import { type ErrorDetails, HivemindError, type NodeId, readScope } from '@hivemind/base'
+import { type Claimant, type ErrorDetails, HivemindError, type NodeId, readScope, SharedLimit } from '@hivemind/base'
 import { checkRemoteAsker, checkVoterOnly } from '@hivemind/control'
 import type { Contents } from '@hivemind/feed'
 import {
@@ -10,9 +10,9 @@ import {
   type RoleCommand, roleErrorOf, type StreamPage
 } from '@hivemind/role/protocol'
 import { authorAt, callerIn } from '../../audit/actors.ts'
-import type { AuditLog } from '../../audit/audit-log.ts'
+import type { Audit } from '../../audit/audit-log.ts'
 import type { CallHandler } from '../../calls/peer-calls.ts'
-import { ROLE_BUDGETS, TokenBudget } from '../../calls/token-budget.ts'
+import { ROLE_SHARES } from '../../calls/shares.ts'
 import { ASK_WITH_SCOPE, ASK_WITH_TERMS, impliedPermission, withoutNewCommands } from '../../compat.ts'
 import { parseFacts } from '../../facts/observations.ts'
 import type { ProgramOutput } from '../footprint/programs.ts'
@@ -60,15 +60,19 @@ const askHandler = ({ roles, self, control, audit }: RoleReachOptions): CallHand
   }
 )
 
-/** The three names of an ask share the budgets. They count at the role, through whichever nodes a token calls. */
+/** Whose share a call takes. One that names no rights is the agent's own, or an admin's restart of a role. */
+export const claimantIn = ({ author = '', asker }: Pick<AskTerms, 'author' | 'asker'>): Claimant =>
+  ({ actor: author, isAdmin: asker === undefined || asker.permission === 'admin' || asker.isLocal === true })
+
+/** The three names of an ask have the same limits. They count at the role, through whichever nodes a token calls. */
 function askHandlers (options: RoleReachOptions): Readonly<Record<string, CallHandler>> {
   const answer = askHandler(options)
-  const requests = new TokenBudget(ROLE_BUDGETS.requests, 'unanswered requests')
-  const streams = new TokenBudget(ROLE_BUDGETS.streams, 'open streams')
+  const requests = new SharedLimit(ROLE_SHARES.requests)
+  const streams = new SharedLimit(ROLE_SHARES.streams)
   const handler: CallHandler = async function * (given, from, signal) {
     const request = readAsk(given)
-    const { role, author = '' } = request
-    const endRequest = requests.take(author, `role ${role}`)
+    const [claimant, place] = [claimantIn(request), `role ${request.role}`]
+    const endRequest = requests.take(claimant, place)
     let endStream: (() => void) | undefined
     const end = (): void => {
       signal.removeEventListener('abort', end)
@@ -78,7 +82,7 @@ function askHandlers (options: RoleReachOptions): Readonly<Record<string, CallHa
     try {
       for await (const part of answer(given, from, signal)) {
         try {
-          if ('values' in (part as AnswerPart)) endStream ??= streams.take(author, `role ${role}`)
+          if ('values' in (part as AnswerPart)) endStream ??= streams.take(claimant, place)
         } catch (error) { throw withinStream(error, request) }
         // A caller that has left never resumes this generator. Until the role has answered, its request still counts.
         if (signal.aborted) end()
@@ -114,7 +118,9 @@ const restartHandler = (
     audit.record({ event: 'role-refused', ...record, object: `${record.object} restart`, code: denied.code })
     throw new HivemindError(denied)
   }
-  (await roles()).restart(role)
+  audit.admit(record)
+  const local = await roles()
+  local.restart(role)
   audit.record({ event: 'role-restarted', ...record, ...reason && { reason: reason.slice(0, 4_000) } })
   yield null
 }
@@ -220,7 +226,7 @@ export interface AskGuard {
   /** Why a node may not speak for operators and admins; null when it may. */
   readonly checkTrust: (from: NodeId) => ErrorDetails | null
   readonly nameOf: (node: NodeId) => string
-  readonly audit: Pick<AuditLog, 'record'>
+  readonly audit: Audit
 }
 
 /** Answer the call `role-ask`. The input may come from another agent, so it is validated. */
@@ -236,13 +242,17 @@ const answerAsks = (
   const asker = isOwn ? request.asker : { permission: untrusted === null ? permission : 'viewer', scope }
   const author = authorAt(request.author ?? 'unknown', guard.nameOf(from))
   const readsOnly = request.readsOnly || denied !== null
+  const recordError = (code: string): void => guard.audit.record({
+    event: 'role-refused', ...callerIn(author), object: `${request.role.slice(0, 64)} ${request.ask}`, code
+  })
   try {
+    if (!readsOnly && request.dryRun !== true) guard.audit.admit(callerIn(author))
     yield * answerHere(askProcess, { ...request, asker, author, readsOnly }, signal)
   } catch (error) {
+    if (!readsOnly && error instanceof HivemindError && error.code === 'HIVE_BUSY') recordError(error.code)
     const denial = denialOf(error, denied, asker.permission === 'viewer' ? untrusted : null)
     if (denial === null) throw error
-    const object = `${request.role.slice(0, 64)} ${request.ask}`
-    guard.audit.record({ event: 'role-refused', ...callerIn(author), object, code: denial.code })
+    recordError(denial.code)
     throw new HivemindError(explained(denial, request.role, guard.nameOf(self), asker), { cause: error })
   }
 }

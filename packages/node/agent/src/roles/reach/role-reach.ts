@@ -11,7 +11,7 @@ import { type Control, fenceOf, grantsOf, isUnreachable, type Role, runsOn } fro
 import { roleErrorOf } from '@hivemind/role/protocol'
 import type { CallHandler } from '../../calls/peer-calls.ts'
 import { UNSUPPORTED_CALLS } from '../../compat.ts'
-import { type AnswerPart, type RoleReachOptions, roleCallHandlers } from './handlers.ts'
+import { type AnswerPart, claimantIn, type RoleReachOptions, roleCallHandlers } from './handlers.ts'
 
 /** A part of an answer, or why there is none, and the node that it comes from. */
 export type FromNode<Part> = { readonly node: NodeId } & (
@@ -194,7 +194,8 @@ export class RoleReach {
 
   #call (node: NodeId, name: string, input: object, signal: AbortSignal): AsyncGenerator<unknown, void, void> {
     const { self, calls } = this.#options
-    return node === self ? this.answer(name, input, self, signal) : calls.call(node, name, input, signal)
+    if (node === self) return this.answer(name, input, self, signal)
+    return calls.callFor(claimantIn(input), node, name, input, signal)
   }
 
   async * #askOrReport<Part> (

@@ -20,7 +20,8 @@ t.test('a node that does not vote lets the voter finish a sign-on', async t => {
   const calls = {
     handle: ignore,
     tunnel: () => Promise.reject(new Error('signing on needs no tunnel')),
-    async * call (_to: NodeId, _name: string, input: unknown) {
+    call: () => { throw new Error('a delegated call counts for its caller') },
+    async * callFor (_claimant: unknown, _to: NodeId, _name: string, input: unknown) {
       asked.push(input as DelegatedCall)
       yield {}
     }

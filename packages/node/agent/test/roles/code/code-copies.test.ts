@@ -26,7 +26,8 @@ function agents (t: Test): ReadonlyMap<NodeId, RoleCode> {
     }
     const log = { info: () => {}, warn: () => {} } as never
     const code = new RoleCode({
-      self: { id: self, name: self }, dataDirectory, control: () => control, calls: { call }, log
+      self: { id: self, name: self }, dataDirectory, control: () => control, log,
+      calls: { call, callFor: (_claimant, ...request) => call(...request) }
     })
     t.teardown(() => { code.stop(); rmSync(dataDirectory, { recursive: true }) })
     all.set(self, code)

@@ -11,7 +11,8 @@ const WAITING_MAX = 1_000
 export const handlers: HandlersOf<'broadcasts'> = {
   async 'broadcast-send' (call) {
     const { topic, value } = call.body
-    return one(call, 'BroadcastSent', { topic, peers: await call.node.broadcasts.send(topic, value) })
+    const peers = await call.node.broadcasts.send(topic, value, call.caller.actor)
+    return one(call, 'BroadcastSent', { topic, peers })
   },
 
   'broadcast-watch' (call) {

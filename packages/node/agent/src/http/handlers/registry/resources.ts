@@ -6,7 +6,7 @@ import {
 import {
   allTokens, type Control, endOfToken, PERSON_KIND, type Resource
 } from '@hivemind/control'
-import { ROLE_BUDGETS } from '../../../calls/token-budget.ts'
+import { ROLE_SHARES } from '../../../calls/shares.ts'
 import { timeText } from '../../../os/time.ts'
 import { problemOf } from '../../../status/problem-details.ts'
 import { checkDraft, checkOperation } from '../../auth/authorisation.ts'
@@ -258,7 +258,7 @@ async function checkAll (call: BatchCall): Promise<{ steps: Array<Step | null>, 
   const steps: Array<Step | null> = resources.map(() => null)
   const errors: Array<ErrorDetails | null> = resources.map(() => null)
   const left = resources.entries()
-  await Promise.all(Array.from({ length: ROLE_BUDGETS.checks }, async () => {
+  await Promise.all(Array.from({ length: ROLE_SHARES.checks.each }, async () => {
     for (const [at, given] of left) {
       try { steps[at] = await checkedStep(call, given) } catch (error) {
         // Missing rights, or a role that cannot check, fail the whole batch.

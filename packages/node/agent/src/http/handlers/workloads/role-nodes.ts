@@ -94,7 +94,7 @@ async function rowsFromVoter (call: Call<'role-nodes'>, member: NodeId | null): 
   const { self, voters } = node.view()
   if (token === '' || member === self || voters.includes(self) || !mayReadOutput(askerOf(call))) return null
   const delegated = { route: 'role-nodes', params, query, token, deadlineMs: Math.ceil(call.deadlineMs / 2) } as const
-  return await call.delegate(delegated, new HivemindError(errorOf('HIVE_TIMEOUT', 'no voter answered')))
+  return await call.delegate(call.caller, delegated, new HivemindError(errorOf('HIVE_TIMEOUT', 'no voter answered')))
     .then(reply => (reply as Reply<'role-nodes'>).items, () => null)
 }
 
