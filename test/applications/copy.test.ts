@@ -12,6 +12,7 @@ import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
 import { Cleanup } from '../support/cleanup.ts'
 import { expectOk } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
+import { until } from '../support/until.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -69,8 +70,13 @@ t.test('wrong paths are named', async t => {
   t.match(await copy('my_web:/app', 'my_web:/site'), { code: 2, stderr: /exactly one/ })
 })
 
-t.test('the audit log has the direction and the path', async t => {
-  t.match(readFileSync(`${cluster.living.dataDir}/audit.log`, 'utf8'), / out \/app\/cache\/away/)
+t.test('the audit log has the application, the direction and the whole path', async t => {
+  const audited = (): string => readFileSync(`${cluster.living.dataDir}/audit.log`, 'utf8')
+  t.match(audited(), / of application my-shop\) out \/app\/cache\/away/)
+  const padding = '/.'.repeat(130) + '/app/..'.repeat(400)
+  await copy(`my_web:${padding}/hidden`, `${home}/hidden`)
+  await until('the record', async () => audited().includes(' out /././'))
+  t.match(audited(), ` out ${padding}/hidden"`)
 })
 
 t.test('other commands also take the name that apply was given', async t => {

@@ -1,10 +1,10 @@
 /** A guest gets only a node whose release and processor can use its image. */
-import { volumeDefinition } from '@hivemind/contracts'
+import { imageNameOf, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { ClusterCapacity } from '../../src/placement/scheduler/rank.ts'
 import type { Host } from '../../src/placement/view.ts'
 import { hypervisorFact } from '../../src/shared/facts.ts'
-import { LAYERS_FEATURE } from '../../src/shared/image.ts'
+import { LAYERS_FEATURE, receiptOf } from '../../src/shared/image.ts'
 import { readVm, type Vm } from '../../src/shared/vm.ts'
 import { Cluster, OFFER } from './placement-cluster.ts'
 
@@ -56,4 +56,19 @@ t.test('a volume that is restored before its replicas exist gets a node with the
   const row = { id: 'R1', kind: 'vm', name: 'volume.data', parent: '', tags: {}, keys: [], version: 1, definition }
   const ranks = new ClusterCapacity({ hosts, vms: new Map() }).rank(readVm(row) as Vm)
   t.same(ranks.filter(({ score }) => score !== null).map(({ id }) => id), ['arm64'])
+})
+
+t.test('a token leaves a quarter of the names of images to others', async t => {
+  const cluster = new Cluster()
+  t.teardown(async () => await cluster.role.stop())
+  const content = { sha256: 'ab'.repeat(32), bytes: 1, format: 'rootfs' }
+  const scopeOf = (app: string) => ({ apps: [app], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 })
+  cluster.offers['a'] = { receipts: ['shop', 'blog'].map(app => receiptOf(scopeOf(app), content)) }
+  cluster.update()
+  const add = async (app: string, number: number): Promise<unknown> => await cluster.role.ask(
+    'image-add', { name: imageNameOf(app, String(number).padEnd(64, 'a')), ...content },
+    { asker: { permission: 'deployer', scope: scopeOf(app) } })
+  for (let number = 0; number < 192; number++) await add('shop', number)
+  await t.rejects(add('shop', 192), /the last 64 of 256 are kept for others/)
+  await t.resolves(add('blog', 0))
 })

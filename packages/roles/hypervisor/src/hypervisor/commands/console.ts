@@ -1,10 +1,12 @@
 /** The consoles of the guests on this node, for `hivemind vm console`. */
 import { randomUUID } from 'node:crypto'
 import { StringDecoder } from 'node:string_decoder'
-import { type Ask, defineAsk } from '@hivemind/role'
+import { type Ask, type AskContext, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import type { GuestConsole, TerminalSize } from '../driver.ts'
 import type { ConsoleGuest } from '../guests/lookup.ts'
+import type { View } from '../view.ts'
+import { guestText } from './audit.ts'
 
 /** The most bytes of output in one value of the answer. */
 const PART_BYTES = 32_768
@@ -18,11 +20,12 @@ const characters = z.int().min(1).max(65_535)
 export const terminalSize = z.strictObject({ rows: characters, columns: characters })
 
 /** @param find - throws when the guest does not run here */
-export function consoleAsks (find: (vm: string) => ConsoleGuest): Readonly<Record<string, Ask>> {
+export function consoleAsks (find: (vm: string) => ConsoleGuest): Readonly<Record<string, Ask<unknown, View>>> {
   const consoles = new Consoles()
   return {
     console: defineAsk(z.strictObject({ vm: z.string().max(63) }),
-      ({ vm }, { signal }) => consoles.watch(find(vm), signal), { ...SHELL, audit: ({ vm }) => vm }),
+      ({ vm }, { signal }: AskContext<unknown, View>) => consoles.watch(find(vm), signal),
+      { ...SHELL, audit: ({ vm }, context) => guestText(vm, context) }),
     'console-input': defineAsk(
       z.strictObject({ id: z.uuid(), text: z.string().max(65_536).default(''), size: terminalSize.optional() }),
       async ({ id, text, size }) => await consoles.write(id, text, size), { ...SHELL, audit: false }

@@ -4,6 +4,7 @@ import { type Ask, type AskContext, defineAsk } from '@hivemind/role'
 import { copyFiles } from '../drivers/container/copy/copy.ts'
 import type { GuestPlace } from '../own-driver.ts'
 import type { View } from '../view.ts'
+import { guestText } from './audit.ts'
 import { ENTERS, requireEntry } from './entry.ts'
 import { offerTunnel } from './tunnels.ts'
 
@@ -23,5 +24,5 @@ export function copyAsk (find: (vm: string) => GuestPlace): Ask<unknown, View> {
       copies.add(copy)
       return await copyFiles(place, request, tunnel).finally(() => copies.delete(copy))
     })
-  }, { ...ENTERS, audit: ({ vm, direction, path }) => `${vm} ${direction} ${path}` })
+  }, { ...ENTERS, audit: ({ vm, direction, path }, context) => `${guestText(vm, context)} ${direction} ${path}` })
 }

@@ -10,6 +10,7 @@ import * as z from 'zod'
 import { argument } from '../../shared/run-options.ts'
 import type { Program, ProgramRequest } from '../driver.ts'
 import type { View } from '../view.ts'
+import { guestText } from './audit.ts'
 import { SHELL, terminalSize } from './console.ts'
 import { ENTERS, requireEntry } from './entry.ts'
 import { offerTunnel } from './tunnels.ts'
@@ -42,7 +43,10 @@ export function execAsks (
       const execute = find(vm)
       if (tunnel) return offerTunnel(context, async opened => await connect(execute(rest), opened))
       return programs.run(() => execute(rest), context.signal)
-    }, { ...ENTERS, audit: ({ vm, command: [program] }) => `${vm} ${program}` }), // Arguments may be secret.
+    }, {
+      ...ENTERS, // The audit log gets no arguments, which may be secret.
+      audit: ({ vm, command: [program] }, context) => `${guestText(vm, context)} ${program}`
+    }),
     'exec-input': defineAsk(input, async given => await programs.write(given), { ...ENTERS, audit: false })
   }
 }
@@ -66,7 +70,7 @@ export function attachAsks (
         if (tunnel) return offerTunnel(context, async opened => await connect(attach(vm, rest), opened))
         return programs.run(() => attach(vm, rest), signal)
       },
-      { ...ATTACHES, audit: ({ vm }) => vm }
+      { ...ATTACHES, audit: ({ vm }, context) => guestText(vm, context) }
     ),
     // Only the client of a program knows its id.
     'attach-input': defineAsk(input, async given => await programs.write(given), { ...ATTACHES, audit: false })

@@ -4,6 +4,7 @@ import { pipeline } from 'node:stream/promises'
 import { type Ask, type AskContext, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import type { View } from '../view.ts'
+import { guestText } from './audit.ts'
 import { ENTERS, requireEntry } from './entry.ts'
 import { offerTunnel } from './tunnels.ts'
 
@@ -24,4 +25,4 @@ export const forwardAsk = (
       if (!probe) await Promise.all([pipeline(data, socket, { signal }), pipeline(socket, data, { signal })])
     } finally { socket.destroy() }
   })
-}, { ...ENTERS, audit: ({ vm, port }) => `${vm} ${port}` })
+}, { ...ENTERS, audit: ({ vm, port }, context) => `${guestText(vm, context)} ${port}` })

@@ -90,7 +90,7 @@ const uploadAsk = (store: Store, uploads: Uploads): ImageAsk => defineAsk(upload
   ({ name, parameters = '', tag = '', ...rest }, { signal, config, caller, view }: ImageContext) => {
     const request = { ...rest, parameters, tag, bytesMax: bytesMaxOf(config) }
     return uploads.during(signal, async (read, say) => {
-      const facts = await store.make(async tools => await uploadImage(request, read, tools), signal, say, caller.scope)
+      const facts = await store.make(async tools => await uploadImage(request, read, tools), signal, say, caller)
       return { name, ...recordedFacts(facts, view.recordsArchitectures) }
     })
   }, {
@@ -108,8 +108,8 @@ const pullAsk = (store: Store, manifests: ManifestCache): ImageAsk =>
       const request = {
         reference, access, manifests, bytesMax: bytesMaxOf(context.config), architecture: input.architecture
       }
-      const { signal, caller: { scope } } = context
-      const facts = await store.make(async tools => await pullImage(request, tools), signal, say, scope)
+      const { signal, caller } = context
+      const facts = await store.make(async tools => await pullImage(request, tools), signal, say, caller)
       return { name: chosen, ...recordedFacts(facts, context.view.recordsArchitectures) }
     })
   }, { ...BRINGS, audit: ({ reference }) => reference })

@@ -2,22 +2,20 @@
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'
+import { claimantOfAsk, SharedLimit } from '@hivemind/contracts'
 import { type AskContext, incomplete } from '@hivemind/role'
 import { socketOf, Tunnel, type TunnelOffer } from '@hivemind/system/tunnel'
 
 /** Time for the agent of the client to reach this node. */
 const OFFER_MS = 20_000
-/** Tunnels and open offers of this node. Each may hold a window of unread bytes. */
-const TUNNELS_MAX = 64
-/** Fewer than two agents can have between them, so that one caller does not shut out the others. */
-const CALLER_TUNNELS_MAX = 20
 /** Local connections that have not shown the ticket yet. */
 const STRANGERS_MAX = 8
 
 /** Its result or its error reaches the client. It must end its work when the signal of the tunnel is aborted. */
 type Serve = (tunnel: Tunnel) => Promise<unknown>
 
-const open = new Set<{ readonly owner: string }>()
+/** Tunnels and open offers. Each may hold a window of unread bytes. */
+const open = new SharedLimit({ unit: 'connections of exec, run, cp and forward', all: 64, each: 20, bindsRoot: true })
 
 /**
  * @param serve - never called if the client does not come, so the ask itself must start nothing
@@ -26,7 +24,7 @@ const open = new Set<{ readonly owner: string }>()
 export async function offerTunnel (
   { caller, signal }: Pick<AskContext<unknown>, 'caller' | 'signal'>, serve: Serve
 ): Promise<TunnelOffer> {
-  const release = reserve(caller.author)
+  const release = open.take(claimantOfAsk(caller), 'this node')
   const ticket = randomBytes(32).toString('hex')
   const server = createServer().listen(socketOf(ticket)).unref()
   void acceptHolder(server, Buffer.from(ticket))
@@ -34,18 +32,6 @@ export async function offerTunnel (
     .finally(release)
   await once(server, 'listening')
   return { ticket }
-}
-
-/** A caller has one budget, through whichever nodes it calls. @returns a function that frees the place */
-function reserve (author: string): () => void {
-  const place = { owner: author.replace(/@[^@]*$/, '') }
-  const busy = (who: string, most: number): Error =>
-    new Error(`${who} ${most} connections of exec, run, cp and forward, the maximum`)
-  if (open.size >= TUNNELS_MAX) throw busy('this node has', TUNNELS_MAX)
-  if ([...open].filter(({ owner }) => owner === place.owner).length >= CALLER_TUNNELS_MAX)
-    throw busy(`on this node, ${place.owner} has`, CALLER_TUNNELS_MAX)
-  open.add(place)
-  return () => { open.delete(place) }
 }
 
 /** @returns the first connection that begins with the ticket; null if none comes in time */

@@ -11,7 +11,8 @@ import {
 } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { TokenScope } from '@hivemind/role'
+import { appOfImage, claimantOfAsk } from '@hivemind/contracts'
+import { type Caller, coversApp, type TokenScope } from '@hivemind/role'
 import { PartialFile } from '@hivemind/system/transfer'
 import { coversImage, type Image, layerId, receiptOf } from '../../shared/image.ts'
 import { earliestNow } from '../clock.ts'
@@ -25,6 +26,7 @@ import { LayerStore, manifestIn } from './layer-store.ts'
 import { type ImageInventory, type ImageNode, imagesToAnnounce, imagesToFetch, unusedImages } from './retention.ts'
 import type { LayerTools } from './sources/assemble.ts'
 import { type ImageFacts, type Imported, type ImportRequest, importImage } from './sources/import.ts'
+import { SpaceShares, UNCOUNTED } from './space-shares.ts'
 
 const HASH = /^[0-9a-f]{64}$/
 const WORK = 'import-'
@@ -50,6 +52,15 @@ export interface ImageStoreOptions {
   readonly changed: () => void
 }
 
+interface Receipt { readonly actor: string, readonly text: string }
+
+/** When there are too many, the caller who has the most loses its oldest. */
+function fitted (receipts: readonly Receipt[]): readonly Receipt[] {
+  if (receipts.length <= RECEIPTS_MAX) return receipts
+  const [most] = [...Map.groupBy(receipts, ({ actor }) => actor).values()].sort((a, b) => b.length - a.length)
+  return receipts.filter(one => one !== most?.[0])
+}
+
 type Fetch = ImageStoreOptions['fetch']
 type Progress = NonNullable<ImageRequest['progress']>
 interface Fetching { readonly done: Promise<void>, readonly listeners: Set<(percent: number) => void> }
@@ -63,10 +74,11 @@ async function formatOf (path: string): Promise<ImageFile['format']> {
 export class ImageStore {
   readonly #node: ImageStoreOptions
   readonly #layers: LayerStore
+  readonly #space = new SpaceShares(() => this.#directory, sha256 => this.fileOf(sha256))
   readonly #fetching = new Map<string, Fetching>()
   readonly #lacking = new Map<string, number>()
   #hashes: readonly string[] | null = null
-  #receipts: readonly string[] = []
+  #receipts: readonly Receipt[] = []
   /** Why the last copies could not be fetched; empty if they could. */
   #problem = ''
 
@@ -86,7 +98,7 @@ export class ImageStore {
     return this.hashes.length <= countMax ? this.hashes : imagesToAnnounce(this.#survey(), countMax)
   }
 
-  get receipts (): readonly string[] { return this.#receipts }
+  get receipts (): readonly string[] { return this.#receipts.map(({ text }) => text) }
 
   /** The image or layer with that hash, for other nodes; null when it is not complete here. */
   fileOf (sha256: string): string | null {
@@ -132,21 +144,30 @@ export class ImageStore {
     return await this.make(async tools => await importImage(request, tools), signal, say)
   }
 
-  /** Add the image that a function makes. @param scope - of a deployer, who gets only the layers of its own images */
+  /** Add the image that a function makes. @param caller - a deployer gets only the layers of its own images */
   async make (
     build: (tools: LayerTools) => Promise<Imported>, signal: AbortSignal, say: (progress: string) => void,
-    scope?: TokenScope
+    caller: Caller = { author: '', isAdmin: true }
   ): Promise<ImageFacts> {
+    const [{ scope }, { actor, isAdmin }] = [caller, claimantOfAsk(caller)]
+    const owned = scope === undefined ? [] : await this.#filesOf(scope)
     const findLayer = async (sha256: string): Promise<Layer | null> =>
       scope === undefined || await this.#coversLayer(scope, sha256) ? await this.#findLayer(sha256, signal) : null
     const work = await mkdtemp(join(this.#directory, WORK))
+    const { meter, keep, end } = isAdmin ? UNCOUNTED : this.#space.claim(actor, owned)
+    const addLayer = async (path: string, sha256: string): Promise<void> => {
+      keep(path, sha256)
+      await this.#layers.add(path, sha256)
+    }
     try {
-      const { path, facts } = await build({
-        work, signal, say, findLayer, addLayer: async (path, sha256) => await this.#layers.add(path, sha256)
-      })
-      await this.#add(path, facts.sha256, receiptOf(scope, facts))
+      const { path, facts } = await build({ work, signal, say, findLayer, addLayer, meter })
+      keep(path, facts.sha256)
+      await this.#add(path, facts.sha256, { actor, text: receiptOf(scope, facts) })
       return facts
-    } finally { await rm(work, { recursive: true, force: true }) }
+    } finally {
+      end()
+      await rm(work, { recursive: true, force: true })
+    }
   }
 
   /** Fetch the images that too few nodes have, and delete those that are no longer needed. */
@@ -226,6 +247,18 @@ export class ImageStore {
     return false
   }
 
+  /** The images of a deployer's applications on this node, and their layers. */
+  async #filesOf (scope: TokenScope): Promise<string[]> {
+    const files: string[] = []
+    for (const { name, sha256 } of this.#node.images()) {
+      if (!coversApp(scope, appOfImage(name)) || !this.hashes.includes(sha256)) continue
+      // Somebody may have deleted the file to make room.
+      const manifest = await manifestIn(join(this.#directory, sha256)).catch(() => null)
+      files.push(sha256, ...manifest?.layers.map(layer => layer.sha256) ?? [])
+    }
+    return files
+  }
+
   #imagesWith (layer: string): readonly string[] {
     return this.#node.images().filter(({ layers }) => layers?.includes(layerId(layer))).map(({ sha256 }) => sha256)
   }
@@ -282,9 +315,9 @@ export class ImageStore {
     }
   }
 
-  async #add (path: string, sha256: string, receipt?: string): Promise<void> {
+  async #add (path: string, sha256: string, receipt?: Receipt): Promise<void> {
     await keepFile(path, join(this.#directory, sha256))
-    if (receipt !== undefined) this.#receipts = [...this.#receipts, receipt].slice(-RECEIPTS_MAX)
+    if (receipt !== undefined) this.#receipts = fitted([...this.#receipts, receipt])
     this.#hashes = null
     this.#node.changed()
   }

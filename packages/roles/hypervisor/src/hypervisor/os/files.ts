@@ -9,7 +9,7 @@ import type { Digest } from '@hivemind/system/transfer'
 export const MIB = 1_048_576
 const ZEROS = Buffer.alloc(MIB)
 /** Guests need space too: an image, or what a small compressed file becomes, must not fill the disk. */
-const FREE_MIN_BYTES = 1_024 * MIB
+export const FREE_MIN_BYTES = 1_024 * MIB
 const CHECK_BYTES = 64 * MIB
 
 export type Count = (bytes: number) => void

@@ -1,7 +1,7 @@
 /** `hivemind image`: names images that a hypervisor has, shows and removes them. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { appOfImage } from '@hivemind/contracts'
-import { defineAsk, notFound } from '@hivemind/role'
+import { appOfImage, stockRefusal } from '@hivemind/contracts'
+import { coversApp, defineAsk, notFound } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import { coversImage, IMAGE_KIND, type Image, imageFields, receiptOf } from '../../shared/image.ts'
@@ -14,8 +14,6 @@ const name = z.string().min(1).max(63).describe('Name of the image.')
 
 /** Each node tells others the hashes of its images, for which a topic has 32 KiB. */
 const IMAGES_MAX = 256
-/** Tokens for deployments have a lower limit, so that they leave room for the images of operators. */
-const DEPLOYER_IMAGES_MAX = 224
 /** How long to wait for the report of the hypervisor that has received an image. */
 const RECEIPT_WAIT = { limitMs: 10_000, pollMs: 50 } as const
 
@@ -57,6 +55,13 @@ async function awaitCopy (image: Content, context: PlacementAskContext): Promise
   }
 }
 
+function requireRoom ({ view: { images }, caller }: PlacementAskContext): void {
+  const own = caller.scope && 1 + images.filter(({ name }) => coversApp(caller.scope, appOfImage(name))).length
+  const refusal = stockRefusal({ unit: 'images', all: IMAGES_MAX, used: images.length + 1, own }, caller)
+  if (refusal === null) return
+  throw new Error(`${refusal}; remove some with: hivemind ${caller.scope === undefined ? 'image' : 'app'} remove`)
+}
+
 export const imageAsks: Asks = {
   'image-add': defineAsk(z.strictObject({ name, ...imageFields }), async ({ name, ...definition }, context) => {
     if (definition.layers !== undefined && definition.format !== 'rootfs') refuse('only a rootfs has layers')
@@ -65,8 +70,7 @@ export const imageAsks: Asks = {
     const { view: { images, rows }, resources } = context
     const present = images.find(one => one.name === name)
     if (present === undefined) {
-      if (images.length >= (context.caller.scope === undefined ? IMAGES_MAX : DEPLOYER_IMAGES_MAX))
-        throw new Error(`there are ${images.length} images, and no more are possible; remove some with: hivemind image remove`)
+      requireRoom(context)
       await resources.create(IMAGE_KIND, name, { definition })
     } else {
       refuse(imageChangeProblem({ id: present.id, name, definition }, context.view))

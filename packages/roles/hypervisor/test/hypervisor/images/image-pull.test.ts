@@ -108,8 +108,9 @@ void t.test('a deployer gets a layer by its hash only from an image of its own a
   const unsent = (): never => { throw new Error('it must send the layer') }
   const parts = { config: { rootfs: { diff_ids: [digestOf(small)] } }, layers: [unsent] }
   const scope = { apps: ['shop'], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 }
+  const caller = { author: 'token:ci@a', isAdmin: false, scope }
   const make = async (): Promise<unknown> =>
-    await node.store.make(async tools => await assemble(parts, 1e9, tools), signal, () => {}, scope)
+    await node.store.make(async tools => await assemble(parts, 1e9, tools), signal, () => {}, caller)
   logged.push({ ...image, name: imageNameOf('bank', image.sha256) }, { ...image, name: 'imported' })
   await t.rejects(make(), /must send the layer/)
   logged.push({ ...image, name: imageNameOf('shop', image.sha256) })

@@ -16,6 +16,8 @@ export interface LayerTools extends ImportTools {
   /** A layer that this node has, or gets from another one; null if none has it. */
   readonly findLayer: (sha256: string) => Promise<Layer | null>
   readonly addLayer: (path: string, sha256: string) => Promise<void>
+  /** Counts bytes that are written to the disk against the caller's share. */
+  readonly meter: (chunks: AsyncIterable<Buffer>) => AsyncIterable<Buffer>
 }
 
 export interface ImageParts {
@@ -78,14 +80,14 @@ function readConfig ({ config, layers }: ImageParts): { readonly config: unknown
 
 async function readLayer (
   chunks: AsyncIterable<Buffer>, expected: string | undefined, bytesMax: number,
-  { work, signal, say, addLayer }: LayerTools
+  { work, signal, say, addLayer, meter }: LayerTools
 ): Promise<Layer> {
   const [received, plain] = [join(work, 'received'), join(work, 'plain')]
-  let layer = await copyToFile(limitBytes(chunks, bytesMax, tooLarge), received, counter('receiving', null, say))
+  let layer = await copyToFile(meter(limitBytes(chunks, bytesMax, tooLarge)), received, counter('receiving', null, say))
   const by = await compressionOf(received)
   if (by !== null) {
     const unpacked = limitBytes(decompress(by, received, signal), bytesMax, tooLarge)
-    layer = await copyToFile(unpacked, plain, counter('decompressing', null, say))
+    layer = await copyToFile(meter(unpacked), plain, counter('decompressing', null, say))
     await rm(received)
     // The driver would decompress it once more, beyond the limit.
     if (await compressionOf(plain) !== null) throw new Error('a layer is compressed twice')

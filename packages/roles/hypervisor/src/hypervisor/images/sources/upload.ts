@@ -44,7 +44,7 @@ export async function uploadImage (request: UploadRequest, read: ReadPart, tools
   if (content === 'layout')
     throw new Error('this directory is no OCI layout; for the files of a system, import a tar archive of them')
   const path = join(tools.work, FILE)
-  const chunks = limitBytes(chunksOf(read, FILE), bytesMax, tooLarge)
+  const chunks = tools.meter(limitBytes(chunksOf(read, FILE), bytesMax, tooLarge))
   const copied = await copyToFile(chunks, path, counter('receiving', null, tools.say))
   if ((await examine(path)).type !== 'rootfs') throw new Error('this is no tar archive')
   return { path, facts: { ...copied, format: 'rootfs', sizeMiB: 0, parameters: '' } }
