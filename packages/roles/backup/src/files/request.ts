@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import {
-  applicationName, type FilesMessage, namesInPath, partIn, repositoryAccess
+  applicationName, claimantOfAsk, type FilesMessage, namesInPath, partIn, repositoryAccess, SharedLimit
 } from '@hivemind/contracts'
 import { type AskContext, notFound, requireApp } from '@hivemind/role'
 import { isDamaged, ResticError } from '@hivemind/system/restic'
@@ -26,7 +26,17 @@ export const filesInput = z.strictObject({
 })
 type Request = z.output<typeof filesInput>
 
+/** Each runs restic on a voter, with the index of a repository in its memory. */
+const restores = new SharedLimit({ unit: 'restores of single files', all: 8, each: 4 })
+
 export async function * sendFiles (input: Request, holder: Holder, context: Asked): AsyncGenerator<FilesMessage> {
+  const release = restores.take(claimantOfAsk(context.caller), 'the role backup')
+  try {
+    yield * readFiles(input, holder, context)
+  } finally { release() }
+}
+
+async function * readFiles (input: Request, holder: Holder, context: Asked): AsyncGenerator<FilesMessage> {
   await context.refresh()
   const backup = Object.values(context.view.subjects).flatMap(({ backups }) => backups)
     .find(({ name }) => name === input.record)
