@@ -33,12 +33,13 @@ import {
 } from '../releases/protection.ts'
 import { scopeRefusals } from '../releases/scope/admission.ts'
 import { limitNotes, withDefaultLimits } from '../releases/scope/quota.ts'
+import { networkShareRefusals } from '../releases/scope/shares.ts'
 import { SharedNetworks } from '../releases/shared-networks.ts'
 import { unsetVariableRefusals } from '../releases/unset-variables.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import { jobRefusals } from '../rollout/runs/schedules.ts'
 import { type Application, inStartOrder, ownValue, servicesOf, withDependencies } from '../state/applications.ts'
-import { withSharedDisks } from '../state/disk-groups.ts'
+import { scopeTags, withSharedDisks } from '../state/disk-groups.ts'
 import { currentRelease, isUnderway, pastAfter, releaseState } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import { adminReasons } from '../state/rights.ts'
@@ -138,9 +139,9 @@ export async function orderRelease (
     ...head.origin === 'apply' && !isAdmin ? journalTagRefusals(head.app, draft, application) : [],
     // An order that is repeated because its answer was lost changes nothing, and succeeds.
     ...changed && version !== undefined && version !== (app?.version ?? 0) ? [conflictMessage(head.app)] : [],
-    ...draft.changed ? draftRefusals(head.app, draft, inventory, context) : [],
-    ...draft.changed ? sizeRefusals(writes.release, writes.revisions, inventory) : [],
-    ...draft.changed && shadow !== undefined ? shadowRefusals(shadow, draft, application, context.view) : []
+    ...draft.changed ? draftRefusals(request, draft, inventory, context) : [],
+    ...draft.changed ? sizeRefusals(writes.release, writes.revisions, inventory, context.caller) : [],
+    ...draft.changed && shadow !== undefined ? shadowRefusals(shadow, draft, application, context) : []
   ]
   const losses = lossesOf(draft, servicesIn(application, app => [app.serving]), inventory).slice(0, REFUSALS_MAX)
   const warnings = [
@@ -173,12 +174,15 @@ const MESSAGE_MAX = 200
 const authorshipOf = ({ caller: { author, reason } }: OrderContext): Pick<Release, 'author' | 'message'> =>
   ({ author, ...reason && { message: reason.slice(0, MESSAGE_MAX).toWellFormed() } })
 
-const draftRefusals = (app: string, draft: Draft, inventory: Inventory, { view, dryRun }: OrderContext): string[] => [
+const draftRefusals = (
+  { app, shadow }: ReleaseRequest, draft: Draft, inventory: Inventory, { view, dryRun, caller }: OrderContext
+): string[] => [
   ...imageRefusals(app, draft.services, inventory, dryRun),
   ...new Snapshot(view).restoresOf(app)
     .map(({ promotion }) => promotion !== undefined
       ? `a standby of ${app} is being promoted: wait for that`
       : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`),
+  ...networkShareRefusals(app, draft.services, shadow !== undefined, new Snapshot(view), caller),
   ...imageVolumeRefusals(draft),
   ...scheduleRefusals(draft.schedules, view),
   ...jobRefusals(draft.services, view),
@@ -264,7 +268,8 @@ async function writeRelease (
   const cause = await context.propose(created(RELEASE.name, releaseName(release), release))
   await stored.write(release.number, context)
   const grounds = { cause, reason: `release ${release.number} (${release.origin})` }
+  const tags = scopeTags(context.caller.scope)
   if (application === undefined)
-    await context.resources.create(APP.name, release.app, { definition: revise(undefined) }, grounds)
+    await context.resources.create(APP.name, release.app, { definition: revise(undefined), tags }, grounds)
   else await changeApp(application, revise, context, grounds)
 }

@@ -7,6 +7,7 @@ import type { AskContext, RoleState, WriteOptions } from '@hivemind/role'
 import { APP, type App } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import { type Application, servicesOf } from '../state/applications.ts'
+import { scopeTags } from '../state/disk-groups.ts'
 import { currentRelease } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import { adminReasons } from '../state/rights.ts'
@@ -55,12 +56,12 @@ export function stateRefusals (name: string, { applications, rows }: Inventory):
  */
 export async function changeApp (
   { row, app: { version } }: Application, revise: (app: App) => App,
-  { resources }: Pick<OrderContext, 'resources'>, grounds?: WriteOptions
+  { resources, caller }: Pick<OrderContext, 'resources'> & Partial<Pick<OrderContext, 'caller'>>, grounds?: WriteOptions
 ): Promise<void> {
-  await resources.change(row, ({ definition }) => {
+  await resources.change(row, ({ definition, tags }) => {
     const app = APP.schema.parse(definition)
     if (app.version !== version) throw new Error(conflictMessage(row.name))
-    return { definition: revise(app) }
+    return { definition: revise(app), tags: { ...tags, ...scopeTags(caller?.scope) } }
   }, grounds)
 }
 

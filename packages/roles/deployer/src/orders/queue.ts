@@ -1,13 +1,18 @@
 /** Runs orders one at a time, and prunes only between them, so that nothing is removed while an order relies on it. */
+import { claimantOfAsk, isTokenActor } from '@hivemind/contracts'
 import type { Context, RoleState } from '@hivemind/role'
 import { Pruner } from '../pruning/pruner.ts'
 import type { OrderContext } from './order.ts'
 import { nextExpiry, removeExpired } from './previews.ts'
 
+/** The queue of everything that writes. */
+const WRITES = 'writes'
+
 export class OrderQueue {
   readonly #now: () => number
   readonly #pruner: Pruner
-  #last: Promise<unknown> = Promise.resolve()
+  /** The end of each queue that has work. */
+  readonly #last = new Map<string, Promise<unknown>>()
 
   constructor (now: () => number, monotonicMs = now) {
     this.#now = now
@@ -15,7 +20,8 @@ export class OrderQueue {
   }
 
   /**
-   * Run an order on a fresh view. A dry run writes nothing, so it need not wait for its turn.
+   * Run an order on a fresh view. A dry run writes nothing, so it need not wait for its turn. A token first waits
+   * for its own earlier orders, so that it never has more than one order and one dry run ahead of another caller.
    *
    * @param order - gets the time
    */
@@ -24,23 +30,27 @@ export class OrderQueue {
       await context.refresh() // An image may have been added on another node a moment ago.
       return await order(this.#now())
     }
-    return await (context.dryRun ? work() : this.#inTurn(work))
+    const queued = async (): Promise<Answer> => await (context.dryRun ? work() : this.#inTurn(WRITES, work))
+    const { actor } = claimantOfAsk(context.caller)
+    if (!isTokenActor(actor)) return await queued()
+    return await this.#inTurn(`${context.dryRun ? 'plans' : 'orders'} of ${actor}`, queued)
   }
 
   async prune (context: Context<unknown, RoleState>): Promise<void> {
-    await this.#inTurn(async () => await this.#pruner.run(context))
+    await this.#inTurn(WRITES, async () => await this.#pruner.run(context))
   }
 
   async expire (context: Context<unknown, RoleState>): Promise<void> {
-    await this.#inTurn(async () => await removeExpired(context, this.#now()))
+    await this.#inTurn(WRITES, async () => await removeExpired(context, this.#now()))
   }
 
   /** Until when there is nothing to prune and no preview to remove. */
   idleUntil (view: RoleState): number { return this.#pruner.isWaiting ? 0 : nextExpiry(view) }
 
-  async #inTurn<Answer> (work: () => Promise<Answer>): Promise<Answer> {
-    const result = this.#last.then(work)
-    this.#last = result.catch(() => {})
-    return await result
+  async #inTurn<Answer> (queue: string, work: () => Promise<Answer>): Promise<Answer> {
+    const result = Promise.resolve(this.#last.get(queue)).then(work)
+    const last = result.catch(() => {})
+    this.#last.set(queue, last)
+    return await result.finally(() => { if (this.#last.get(queue) === last) this.#last.delete(queue) })
   }
 }

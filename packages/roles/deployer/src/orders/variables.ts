@@ -3,15 +3,16 @@ import {
   APPLICATION_LIMITS, type EnvSetRequest, type EnvUnsetRequest, type Plan, VARIABLE_LIMITS, type VariablesPlan,
   withoutGiven
 } from '@hivemind/contracts'
-import { notFound, type ResourceRow } from '@hivemind/role'
+import { coversApp, notFound, type ResourceRow } from '@hivemind/role'
 import { NO_STORED_VARIABLES, supportsVariables } from '../compat.ts'
 import { VARIABLE_SET, type VariableSet } from '../kinds.ts'
 import { someOf } from '../lists.ts'
-import { APPLICATIONS_MAX, budgetRefusals, fitsDefinition } from '../releases/checks.ts'
+import { fitsDefinition } from '../releases/checks.ts'
 import { draftOf } from '../releases/draft.ts'
 import { presentSchedules } from '../releases/protection.ts'
 import { scopeRefusals } from '../releases/scope/admission.ts'
 import { withDefaultLimits } from '../releases/scope/quota.ts'
+import { APPLICATIONS_MAX, budgetRefusals } from '../releases/scope/shares.ts'
 import { newSecret } from '../secrets.ts'
 import { type Application, servicesOf } from '../state/applications.ts'
 import { isUnderway } from '../state/history.ts'
@@ -25,7 +26,7 @@ import { orderRelease } from './new-release.ts'
 import { commitOrder, type OrderContext, planWithoutRelease, stateRefusals } from './order.ts'
 import { EMPTY_PART } from './private-parts.ts'
 
-/** Deployer tokens cannot use up the cluster's secrets with names that they never apply. */
+/** Names with variables that were never applied. A deployer's token counts only those that it covers. */
 const UNDEPLOYED_MAX = { scoped: 32, others: APPLICATIONS_MAX } as const
 
 interface Edit {
@@ -142,7 +143,7 @@ function admission (app: string, inventory: Inventory, { view, caller }: OrderCo
 function limitRefusals (set: VariableSet, inventory: Inventory, { caller }: OrderContext): string[] {
   const { privateBytesMax } = APPLICATION_LIMITS
   const undeployed = [...setsIn(inventory.rows(VARIABLE_SET.name)).keys()].filter(
-    app => !inventory.applications.has(app)
+    app => !inventory.applications.has(app) && coversApp(caller.scope, app)
   )
   const isOneMore = !inventory.applications.has(set.app) && !undeployed.includes(set.app)
   const fits =
@@ -154,7 +155,7 @@ function limitRefusals (set: VariableSet, inventory: Inventory, { caller }: Orde
       ? [`${undeployed.length} names have variables but no application: apply ${set.app} first, or unset those of ` +
         `another, which an operator finds with hivemind resource list ${VARIABLE_SET.name}`]
       : [],
-    ...budgetRefusals([], [set], inventory)
+    ...budgetRefusals([], [set], inventory, caller)
   ]
 }
 

@@ -62,7 +62,7 @@ function keptOf ({ applications, rows }: Inventory): ReadonlySet<string> {
     .flatMap(application => application.app.past.map(({ release }, age) => ({ application, release, age })))
     .sort((one, other) => one.age - other.age || (one.application.row.name < other.application.row.name ? -1 : 1))
   for (const { application, release } of earlier) {
-    if (count(application, release).excess(HISTORY_BUDGET, needed) !== null) break
+    if (count(application, release).exceeds(HISTORY_BUDGET, needed)) break
     keep(application, release)
   }
   return kept

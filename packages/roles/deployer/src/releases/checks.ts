@@ -8,31 +8,21 @@ import {
   NOTHING_TO_SHADOW,
   RELEASE_SNAPSHOT,
   type ServiceSpec,
-  SHADOW,
-  SHADOWS_MAX,
   type ShadowOrder,
   UNKNOWN_IMAGE
 } from '@hivemind/contracts'
-import {
-  APP,
-  type App,
-  RELEASE,
-  REVISION,
-  type Release,
-  type Revision,
-  type SecretUse,
-  VARIABLE_SET
-} from '../kinds.ts'
+import type { Caller } from '@hivemind/role'
+import { type App, RELEASE, REVISION, type Release, type Revision, VARIABLE_SET } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import { routesToShadow } from '../rollout/shadows/comparisons.ts'
-import { type Application, type NamedSpec, ownValue, predecessorsOf, readRow } from '../state/applications.ts'
+import { type Application, type NamedSpec, ownValue, predecessorsOf } from '../state/applications.ts'
 import { isUnderway, releaseState } from '../state/history.ts'
-import { BUDGET, type Inventory, secretOwners, secretsOf, Usage } from '../state/inventory.ts'
+import type { Inventory } from '../state/inventory.ts'
 import { setsIn } from '../state/variable-sets.ts'
 import type { View } from '../view.ts'
 import type { Content, Draft } from './draft.ts'
+import { applicationShareRefusals, budgetRefusals, shadowShareRefusals } from './scope/shares.ts'
 
-export const APPLICATIONS_MAX = 256
 /** The limit for all services of an application together. */
 const REPLICAS_MAX = 1_000
 /** The limit for the routes and ports of an application, all of which every plan lists. */
@@ -108,25 +98,16 @@ export function fittedRelease (release: Release): Release {
 
 export const fitsDefinition = (definition: object): boolean => bytesOf(definition) <= DEFINITION_BYTES_MAX
 
-export function budgetRefusals (
-  revisions: readonly Revision[], secrets: readonly SecretUse[], inventory: Inventory
+export function sizeRefusals (
+  release: Release, revisions: readonly Revision[], inventory: Inventory, caller: Caller
 ): string[] {
-  const usage = new Usage().add(inventory.rows(REVISION.name).flatMap(row => readRow(REVISION, row) ?? []))
-  const before = usage.addSecrets(secretsOf(secretOwners(inventory))).amounts
-  const excess = usage.add(revisions).addSecrets(secrets).excess(BUDGET, before)
-  return excess === null ? [] : [`all applications would have ${excess}: remove one, or wait until old releases are pruned`]
-}
-
-export function sizeRefusals (release: Release, revisions: readonly Revision[], inventory: Inventory): string[] {
-  const { rows, applications } = inventory
-  const isOneMore = !applications.has(release.app) && rows(APP.name).length >= APPLICATIONS_MAX
   return [
-    ...isOneMore ? [`there are ${APPLICATIONS_MAX} applications, and no more are possible`] : [],
+    ...applicationShareRefusals(release.app, inventory, caller),
     ...bytesOf(release) > DEFINITION_BYTES_MAX
       ? [`the list of its services has ${bytesOf(release)} bytes, and at most ${DEFINITION_BYTES_MAX} are possible: ` +
         'shorten their names, or split the application']
       : [],
-    ...budgetRefusals(revisions, release.templates === undefined ? [] : [release.templates], inventory)
+    ...budgetRefusals(revisions, release.templates === undefined ? [] : [release.templates], inventory, caller)
   ]
 }
 
@@ -148,7 +129,8 @@ export function nextNumber (app: string, { rows, applications }: Inventory): num
 const SHADOWED_ROUTES_MAX = 16
 
 export function shadowRefusals (
-  { routes: chosen }: ShadowOrder, { services }: Draft, application: Application | undefined, view: View
+  { routes: chosen }: ShadowOrder, { services }: Draft, application: Application | undefined,
+  { view, caller }: { readonly view: View, readonly caller: Caller }
 ): string[] {
   if (application === undefined || application.app.serving === 0) return [NOTHING_TO_SHADOW]
   const { row: { name }, app } = application
@@ -157,11 +139,10 @@ export function shadowRefusals (
   const routes = routesToShadow(view, name, services.map(one => ({ ...one, replicas: one.change.replicas })))
   if (routes.length === 0)
     return ['a shadow gets the requests of HTTP routes, and this release has none in common with the one that serves']
-  const running = view.resources.filter(({ kind, definition }) => kind === SHADOW.name && !definition['report']).length
   return [
     ...chosen.filter(route => !routes.includes(route))
       .map(route => `no shadow is possible for the route ${route}; it is for: ${someOf(routes)}`),
     ...routes.length > SHADOWED_ROUTES_MAX ? [`it has ${routes.length} routes, and a shadow can have ${SHADOWED_ROUTES_MAX}`] : [],
-    ...running + routes.length > SHADOWS_MAX ? [`${running} of ${SHADOWS_MAX} shadows run: hivemind shadow list`] : []
+    ...shadowShareRefusals(name, routes, view, caller)
   ]
 }

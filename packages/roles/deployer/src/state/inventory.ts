@@ -49,12 +49,12 @@ export interface Budget {
 const MIB = 1_048_576
 
 /** An order that needs more is refused. `image import` and `apply` limit the images themselves. */
-export const BUDGET: Budget = { revisions: 5_000, secrets: 800, secretBytes: 9 * MIB, images: Infinity }
+export const BUDGET: Omit<Budget, 'images'> = { revisions: 5_000, secrets: 800, secretBytes: 9 * MIB }
 /** Earlier releases are kept only up to this, so that they leave room for the next. */
 export const HISTORY_BUDGET: Budget = { revisions: 2_500, secrets: 500, secretBytes: 5 * MIB, images: 160 }
 
-const WORDS: Readonly<Record<keyof Budget, string>> =
-  { revisions: 'revisions of services', secrets: 'secrets', secretBytes: 'bytes of secrets', images: 'images' }
+export const UNITS: Readonly<Record<keyof typeof BUDGET, string>> =
+  { revisions: 'revisions of services', secrets: 'secrets of applications', secretBytes: 'bytes of secrets' }
 
 /** Adds up what revisions, releases and variables use. A secret or an image that several share counts once. */
 export class Usage {
@@ -85,14 +85,10 @@ export class Usage {
     return { revisions, secrets, secretBytes: this.#secretBytes, images }
   }
 
-  /**
-   * @param before - the earlier amounts; an amount over the budget is tolerated unless it has grown
-   * @returns a sentence about the amount that is too high; null if all fit
-   */
-  excess (budget: Budget, before: Budget): string | null {
+  /** @param before - the earlier amounts; an amount over the budget is tolerated unless it has grown */
+  exceeds (budget: Budget, before: Budget): boolean {
     const { amounts } = this
-    const name = (Object.keys(WORDS) as Array<keyof Budget>)
-      .find(name => amounts[name] > Math.max(budget[name], before[name]))
-    return name === undefined ? null : `${amounts[name]} ${WORDS[name]}, and at most ${budget[name]} are possible`
+    const names = Object.keys(budget) as Array<keyof Budget>
+    return names.some(name => amounts[name] > Math.max(budget[name], before[name]))
   }
 }

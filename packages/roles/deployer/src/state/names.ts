@@ -15,6 +15,8 @@ export const TAGS = {
   release: LOG_TAGS.release,
   /** ID of the replica's application. */
   appId: LOG_TAGS.appId,
+  /** On an application: a digest of the patterns of the deployer's token that has last changed it. */
+  scope: 'hivemind-scope',
   /** Number of the run that the guest is for. */
   run: 'hivemind-run',
   /** The machine of a pool that the replica is for. */

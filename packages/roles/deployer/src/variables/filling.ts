@@ -8,6 +8,8 @@ import { ownValue } from '../state/applications.ts'
 
 /** A small template could repeat a large value until the memory is full. Overridden values count here too. */
 const FILLED_CHARACTERS_MAX = 16 * APPLICATION_LIMITS.privateBytesMax
+/** The deployer does nothing else while it fills the services of a release, so their sum has limits too. */
+const RELEASE_MAX = { values: 100_000, characters: 16 * FILLED_CHARACTERS_MAX } as const
 
 export class Filler {
   /** The stored variables that have gone into a service. */
@@ -17,6 +19,7 @@ export class Filler {
   readonly required = new Set<string>()
   readonly refusals: string[] = []
   readonly #values: ReadonlyMap<string, string>
+  readonly #filled = { values: 0, characters: 0 }
 
   constructor (values: ReadonlyMap<string, string>) { this.#values = values }
 
@@ -32,8 +35,10 @@ export class Filler {
   #partOf (service: WantedService, templates: ServiceTemplates): PrivatePart {
     const filling = this.#fillingFor(service.name)
     const environment = new Map<string, string>()
-    for (const { entries, isDotEnv } of templates.environment) {
-      const stored = isDotEnv ? [...this.#values.keys()].map(name => [name, [{ name }]] as const) : []
+    // If `.env` is named several times, its last layer overrides the stored variables of the others.
+    const dotEnvAt = templates.environment.findLastIndex(({ isDotEnv }) => isDotEnv)
+    for (const [at, { entries }] of templates.environment.entries()) {
+      const stored = at === dotEnvAt ? [...this.#values.keys()].map(name => [name, [{ name }]] as const) : []
       for (const [key, template] of [...Object.entries(entries), ...stored]) {
         const value = fillTemplate(template, filling)
         if (value !== undefined) environment.set(key, value)
@@ -47,6 +52,13 @@ export class Filler {
     }
   }
 
+  #count (unit: keyof typeof RELEASE_MAX, amount: number): void {
+    this.#filled[unit] += amount
+    if (this.#filled[unit] <= RELEASE_MAX[unit]) return
+    throw new Error(`its services would get more than ${RELEASE_MAX[unit]} ${unit} of stored variables together: ` +
+      'name the variables that a service needs under "environment", instead of giving it all with "env_file"')
+  }
+
   #fillingFor (service: string): Filling {
     let characters = 0
     return {
@@ -54,6 +66,8 @@ export class Filler {
         const value = this.#values.get(name)
         if (value === undefined) return undefined
         this.used.add(name)
+        this.#count('values', 1)
+        this.#count('characters', name.length + value.length)
         characters += name.length + value.length
         if (characters <= FILLED_CHARACTERS_MAX) return value
         throw new Error(`service ${service}: its stored variables expand to more than ${FILLED_CHARACTERS_MAX} characters`)

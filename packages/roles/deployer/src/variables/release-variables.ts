@@ -195,11 +195,13 @@ export class ReleaseVariables {
       const before = this.#servingPart(name, parts)
       const keys = Object.keys(before?.part?.environment ?? {})
       const layers = ownValue(this.#templates ?? {}, name)?.environment ?? []
-      const has = (some: typeof layers, key: string) => some.some(({ entries }) => Object.hasOwn(entries, key))
-      if (serving === undefined) return keys.filter(key => !has(layers, key))
+      const keysIn = (some: typeof layers): Set<string> => new Set(some.flatMap(({ entries }) => Object.keys(entries)))
+      const lacking = (named: ReadonlySet<string>): string[] => keys.filter(key => !named.has(key))
+      if (serving === undefined) return lacking(keysIn(layers))
       const dotEnv = ownValue(serving, before?.name ?? '')?.environment.filter(({ isDotEnv }) => isDotEnv) ?? []
       const later = layers.slice(layers.findLastIndex(({ isDotEnv }) => isDotEnv))
-      return keys.filter(key => has(dotEnv, key) && !has(later, key))
+      const fromDotEnv = keysIn(dotEnv)
+      return lacking(keysIn(later)).filter(key => fromDotEnv.has(key))
     }).filter(name => !this.#stored.has(name))
     return lost.length === 0 ? [] : [
       `there is no .env, and the serving release has values that are not stored: ${someOf([...new Set(lost)])}. ` +

@@ -12,12 +12,8 @@ import { runningReleases } from '../../state/history.ts'
 import { ingressesOf, TAGS } from '../../state/names.ts'
 import { Snapshot } from '../../state/snapshot.ts'
 import type { View } from '../../view.ts'
-import { APPLICATIONS_MAX } from '../checks.ts'
 import type { Draft } from '../draft.ts'
 import { asRun, quotaRefusals, unlimitedRefusals } from './quota.ts'
-
-/** Deployer tokens cannot use up all places for applications, so that operators can still add some. */
-const DEPLOYER_APPLICATIONS_MAX = APPLICATIONS_MAX - 32
 
 const unlessGranted = (scope: TokenScope, grant: ScopeGrant, what: string): string[] =>
   isGranted(scope, grant) ? [] : [`${what} needs a token that was created with --grant ${grant}`]
@@ -70,9 +66,7 @@ export function scopeRefusals (
   // If the release fails, the one that serves stays, but without the numbers of `app scale` that this order ends.
   const [serving = []] = runningReleases(app, snapshot, scale)
   const scaled = services.map(one => ({ ...one, replicas: one.change.replicas }))
-  const isFull = !snapshot.applications.has(app) && snapshot.applications.size >= DEPLOYER_APPLICATIONS_MAX
   return [
-    ...isFull ? [`there are ${snapshot.applications.size} applications, and a deployer can add no more`] : [],
     ...shadow === undefined ? [] : unlessGranted(scope, 'shadows', 'a shadow'),
     ...services.flatMap(one => [
       ...grantRefusals(scope, one), ...routeRefusals(scope, app, one, view), ...wildcardRefusals(scope, one, serving)

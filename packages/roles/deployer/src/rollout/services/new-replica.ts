@@ -48,10 +48,10 @@ export function createReplica (version: ServiceVersion, replica: NewReplica, rol
   const after = isLegacySpec(version.spec) ? [] : awaitedBy(version, rollout)
   const { revision, secret, images } = version
   const spec = withAliasResources(rollout.name, version)
-  const isPreview = rollout.application?.app.preview !== undefined
+  const diskGroup = diskGroupOf(rollout.name, spec, rollout.application)
   const prepared = replicaDefinition({
     application: rollout.name, service: version.name, revision, spec, secret,
-    diskGroup: supportsSharedDisks(rollout.snapshot.view) ? diskGroupOf(rollout.name, spec, isPreview) : undefined,
+    diskGroup: supportsSharedDisks(rollout.snapshot.view) ? diskGroup : undefined,
     networks: networksOf(rollout.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
     volumeName: volume => volumeName(rollout.name, volume), services: run ? [] : offersOf(version, rollout), run,
