@@ -40,7 +40,7 @@ Send bodies as \`application/json\`, up to ${API_LIMITS.bodyBytesMax / 2 ** 20} 
 ${API_LIMITS.bodyValuesMax.toLocaleString('en')} JSON values. Each object, list and scalar counts as one value.
 An append to the log may have ${API_LIMITS.appendValuesMax.toLocaleString('en')}.
 A larger request gets \`HIVE_API_TOO_LARGE\`, and a token that exceeds its
-[budget of pending calls](security.md#budgets-of-a-token) gets \`HIVE_BUSY\`.
+[budget of pending calls](shares.md) gets \`HIVE_BUSY\`.
 
 A JSON response has \`apiVersion\`,
 \`kind\`, the result in \`item\` or \`items\`, and \`meta\`. \`meta.stale\` is true if the agent has had no recent
