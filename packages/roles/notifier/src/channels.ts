@@ -36,7 +36,8 @@ function trust (caFile: string | undefined): void {
       ? []
       : readFileSync(caFile, 'utf8').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
   if (own === null) throw new Error(`${caFile} contains no certificate in PEM`)
-  setDefaultCACertificates([...getCACertificates('bundled'), ...getCACertificates('system'), ...own])
+  const known = (['bundled', 'system', 'extra'] as const).flatMap(store => getCACertificates(store))
+  setDefaultCACertificates([...known, ...own])
 }
 
 /** Defuse a text for chat services, which read `<!channel>` and `@all` as mentions, and `<URL|text>` as a link. */

@@ -1,9 +1,9 @@
 /** The CA: the client of `acme-client` with our trust, time limits, retries and errors. */
 import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { Agent } from 'node:https'
 import { setTimeout as delay } from 'node:timers/promises'
 import { createSecureContext, getCACertificates } from 'node:tls'
+import { agentFor } from '@hivemind/system/outside'
 import type { Client } from 'acme-client'
 import type { Config } from '../config.ts'
 import { isInDoubt, resendDelayMs } from './retries.ts'
@@ -12,7 +12,11 @@ import { isInDoubt, resendDelayMs } from './retries.ts'
  * Loading the library blocks the process, on a busy machine for seconds. So it is loaded at the start of the process,
  * which has no lease yet that could expire meanwhile.
  */
-export const loaded = import('acme-client')
+export const loaded = import('acme-client').then(library => {
+  // The library's timeout begins only when there is a connection, which a proxy may withhold.
+  library.default.axios.interceptors.request.use(sent => ({ ...sent, signal: AbortSignal.timeout(2 * TIMEOUT_MS) }))
+  return library
+})
 
 const TIMEOUT_MS = 20_000
 
@@ -95,12 +99,15 @@ type Http = typeof import('acme-client')['axios']
  *
  * @param signal - ends the retries when this node loses the role
  */
-export async function openHttp ({ caFile }: Pick<Config, 'caFile'>, signal: AbortSignal): Promise<Pick<Http, 'get'>> {
+export async function openHttp (
+  { directory, caFile }: Pick<Config, 'directory' | 'caFile'>, signal: AbortSignal
+): Promise<Pick<Http, 'get'>> {
   const { default: { axios } } = await loaded
   axios.defaults.timeout = TIMEOUT_MS
   const ca = caFile === undefined ? null : [...getCACertificates('default'), readFileSync(caFile, 'utf8')]
   // With `ca`, each connection would parse all root certificates again.
-  axios.defaults.httpsAgent = new Agent(ca === null ? {} : { secureContext: createSecureContext({ ca }) })
+  const trust = ca === null ? {} : { secureContext: createSecureContext({ ca }) }
+  axios.defaults.httpsAgent = agentFor(new URL(directory), trust)
   interceptFailures(axios, signal)
   return axios
 }
