@@ -3,8 +3,9 @@ import { existsSync } from 'node:fs'
 import { hostname, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { SETUP_TOKEN_PREFIX } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
 import {
-  changeContexts, defaultDataDir, type Environment, forgetVoters, readContexts, type SavedContext
+  changeContexts, defaultDataDir, dial, type Environment, forgetVoters, proxyOption, readContexts, type SavedContext
 } from '@hivemind/command'
 
 /**
@@ -35,4 +36,36 @@ export function setupTokenName (id: string, env: Environment, computer = hostnam
 /** An account in a container may have no name. */
 function accountName (): string {
   try { return userInfo().username } catch { return '' }
+}
+
+interface LinkedAgent { readonly host: string, readonly port: number, readonly pin: string }
+
+const isUnreachable = (error: unknown): error is HivemindError =>
+  error instanceof HivemindError && (error.code === 'HIVE_AGENT_UNREACHABLE' || error.code === 'HIVE_TIMEOUT')
+
+/**
+ * Find the way to the agent of a link: through the proxy of the environment, or else directly, because a proxy for the
+ * internet often refuses a private address or our port. This does not use up the link.
+ */
+export async function reachAgent (
+  { host, port, pin }: LinkedAgent, env: Environment, timeoutMs: number
+): Promise<SavedContext> {
+  const { pinnedCertificate, urlOf } = await import('@hivemind/api')
+  const addr = urlOf({ host, port })
+  const attempt = async (way: SavedContext): Promise<SavedContext> => {
+    const via = proxyOption(addr, way, env)
+    const trust = pin === '' ? {} : { certificate: await pinnedCertificate(host, port, pin, via.proxy) }
+    const client = await dial(addr, timeoutMs, { ...trust, ...via })
+    await client.call('livez').finally(() => client.close())
+    return { ...way, ...trust }
+  }
+  const proxied = { addr, usesProxy: true }
+  let proxyError: Error | undefined
+  try {
+    if (!env['HIVEMIND_PROXY'] && 'proxy' in proxyOption(addr, proxied, env)) return await attempt(proxied)
+  } catch (error) { proxyError = error as Error }
+  return await attempt({ addr }).catch((error: unknown) => {
+    if (proxyError === undefined || !isUnreachable(error)) throw error
+    throw new HivemindError({ ...error.details, message: `${error.message}; ${proxyError.message}` })
+  })
 }

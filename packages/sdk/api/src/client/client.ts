@@ -33,6 +33,8 @@ export interface ConnectOptions {
   readonly token?: string
   /** PEM of the certificate that the agent made for itself, for HTTPS; by default an authority must vouch for it. */
   readonly certificate?: string
+  /** URL of an HTTP proxy through which to reach an `https://` address; by default none. */
+  readonly proxy?: string
   /** Default deadline of a call in milliseconds; 10,000 by default. */
   readonly deadlineMs?: number
 }
@@ -108,7 +110,8 @@ export interface Client {
  */
 export function connect (options: ConnectOptions = {}): Client {
   const addr = resolveAddress(options)
-  const transport = new Transport(endpointOf(addr, options.certificate), options.token ?? process.env['HIVEMIND_TOKEN'])
+  const endpoint = endpointOf(addr, options.certificate, options.proxy)
+  const transport = new Transport(endpoint, options.token ?? process.env['HIVEMIND_TOKEN'])
   const closing = new AbortController()
   const { signal: closed } = closing
   const defaultDeadlineMs = options.deadlineMs ?? API_TIMES.deadlineMs

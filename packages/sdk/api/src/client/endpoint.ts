@@ -1,9 +1,11 @@
 /** How to reach an agent: by HTTP over its Unix socket or TCP, or by HTTPS. */
 import type { Agent, AgentOptions, RequestOptions, request } from 'node:http'
 import type { Socket } from 'node:net'
-import type { ConnectionOptions } from 'node:tls'
-import { withPort } from '@hivemind/base'
+import type { ConnectionOptions, TLSSocket } from 'node:tls'
+import { ADDRESS_ATTEMPT_MS, withPort } from '@hivemind/base'
 import { parseAddress } from '../address.ts'
+
+type Tunneled = (error: Error | null, socket: TLSSocket) => void
 
 export interface Endpoint {
   /** The address as error messages show it. */
@@ -13,8 +15,8 @@ export interface Endpoint {
   readonly options: RequestOptions & ConnectionOptions
   readonly request: typeof request
   readonly agent: (options: AgentOptions) => Agent
-  /** Open a connection outside of the pool. */
-  readonly connect: () => Socket
+  /** Open a connection outside of the pool. One through a proxy is not returned, but passed to `done`. */
+  readonly connect: (done?: Tunneled) => Socket | undefined
   /** The event that a socket emits once it is connected. If a request fails earlier, the agent has not seen it. */
   readonly connected: 'connect' | 'secureConnect'
 }
@@ -25,11 +27,12 @@ const NO_TLS = { servername: '' }
 /**
  * @param certificate - PEM of the only certificate to accept, whatever name it has; without it, an authority that this
  *   system trusts must have signed it for the host
+ * @param proxy - URL of an HTTP proxy. Only HTTPS uses it, so that it never sees a token.
  * @throws {HivemindError} HIVE_API_ADDRESS
  */
-export function endpointOf (addr: string, certificate: string | undefined): Endpoint {
+export function endpointOf (addr: string, certificate: string | undefined, proxy?: string): Endpoint {
   const address = parseAddress(addr)
-  if (address.type === 'https') return httpsEndpoint(address.host, address.port, certificate)
+  if (address.type === 'https') return httpsEndpoint(address.host, address.port, certificate, proxy)
   // Not imported: that would evaluate all exports of node:http, including a WebSocket client (14 MB).
   const http = process.getBuiltinModule('node:http')
   return {
@@ -45,22 +48,42 @@ export function endpointOf (addr: string, certificate: string | undefined): Endp
   }
 }
 
-function httpsEndpoint (host: string, port: number, certificate: string | undefined): Endpoint {
+function httpsEndpoint (host: string, port: number, certificate: string | undefined, proxy?: string): Endpoint {
   const https = process.getBuiltinModule('node:https')
-  const options = { host, port, servername: serverNameOf(host), ...certificate !== undefined && pinnedTo(certificate) }
+  const options = { ...tlsTo(host, port), ...certificate === undefined ? {} : pinnedTo(certificate) }
   return {
-    name: `https://${host}:${port}`,
+    name: `https://${host}:${port}${viaText(proxy)}`,
     hostHeader: withPort(host, port).replace(/:443$/, ''),
     options,
     request: https.request,
-    agent: options => new https.Agent(options),
-    connect: () => process.getBuiltinModule('node:tls').connect(options),
+    agent: options => new https.Agent({ ...options, proxyEnv: { HTTPS_PROXY: proxy } }),
+    connect: (done = () => {}) => connectTls(options, proxy, done),
     connected: 'secureConnect'
   }
 }
 
-/** The name for SNI, which must not be an address (RFC 6066 3). */
-export const serverNameOf = (host: string): string => process.getBuiltinModule('node:net').isIP(host) === 0 ? host : ''
+/** The name for SNI must not be an address (RFC 6066 3). */
+export const tlsTo = (host: string, port: number) => ({
+  host, port, servername: process.getBuiltinModule('node:net').isIP(host) === 0 ? host : '',
+  autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS
+})
+
+/** @returns a direct connection at once. One through a proxy is passed to `done` after its handshake. */
+export function connectTls (
+  options: Endpoint['options'], proxy: string | undefined, done: Tunneled
+): TLSSocket | undefined {
+  if (proxy === undefined) return process.getBuiltinModule('node:tls').connect(options)
+  const { Agent } = process.getBuiltinModule('node:https')
+  new Agent({ proxyEnv: { HTTPS_PROXY: proxy } }).createConnection(options, (error, socket) => {
+    if (error) socket.destroy()
+    done(error, socket as TLSSocket)
+  })
+  return undefined
+}
+
+/** Names the proxy in an error, without its password. */
+export const viaText = (proxy: string | undefined): string =>
+  proxy === undefined ? '' : ` through the proxy ${URL.parse(proxy)?.host}`
 
 /**
  * A client tells by this entry of ALPN (RFC 7301) which certificate it has pinned. So an agent can go on showing its

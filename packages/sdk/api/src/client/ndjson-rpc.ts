@@ -113,8 +113,8 @@ export class RpcConnection {
     if (this.#state !== 'closed' || performance.now() < this.#notBefore) return
     this.#state = 'opening'
     const headers = { ...this.#headers, connection: 'Upgrade', upgrade: CALLS_PROTOCOL }
-    const { options, request: send } = this.#endpoint
-    const request = send({ ...options, agent: false, method: 'GET', path: CALLS_PATH, headers })
+    const { options, agent, request: send } = this.#endpoint
+    const request = send({ ...options, agent: agent({}), method: 'GET', path: CALLS_PATH, headers })
     request.once('socket', socket => socket.unref()) // Calls that use HTTP meanwhile keep the process alive.
     request.once('upgrade', (_, socket: Socket, head: Buffer) => this.#opened(socket, head))
     request.once('response', response => {

@@ -1,5 +1,5 @@
 /** HTTP to an agent, with persistent connections. */
-import type { Agent, IncomingMessage } from 'node:http'
+import type { Agent, ClientRequestArgs, IncomingMessage } from 'node:http'
 import { HivemindError } from '@hivemind/base'
 import { API_LIMITS } from '../limits.ts'
 import type { Endpoint } from './endpoint.ts'
@@ -57,15 +57,18 @@ export class Transport {
       if (socket.connecting) socket.once(connected, () => { sent = true })
       else sent = true
     })
-    request.once('error', cause =>
+    const fail = (cause: Error): void =>
       reject(new ConnectionFailed(`${name}: ${cause.message}`, sent, request.reusedSocket, cause))
-    )
+    request.on('error', fail)
+    // A request that waits for the tunnel of a proxy has no socket yet, and would report the signal only with one.
+    const abandon = (): void => { if (!request.socket) fail(new Error('no connection was made')) }
+    signal.addEventListener('abort', abandon)
     request.once('response', response => {
       this.reached = true
       resolve(response)
     })
     request.end(body)
-    return promise
+    return promise.finally(() => signal.removeEventListener('abort', abandon))
   }
 
   /**
@@ -84,7 +87,9 @@ export class Transport {
   }
 
   /** What a WebSocket needs to reach the agent, with the same token and the same check of its certificate. */
-  upgradeOptions () { return { headers: this.#headers, createConnection: this.#endpoint.connect } }
+  upgradeOptions (): Pick<ClientRequestArgs, 'createConnection'> & { readonly headers: Record<string, string> } {
+    return { headers: this.#headers, createConnection: (_options, done) => this.#endpoint.connect(done) }
+  }
 
   close (): void {
     this.#rpc.close()

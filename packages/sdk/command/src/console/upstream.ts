@@ -27,8 +27,8 @@ export class Upstream {
   readonly #token: string | undefined
 
   /** @throws {HivemindError} HIVE_API_ADDRESS */
-  constructor (addr: string, { token, certificate }: Credentials) {
-    this.#endpoint = endpointOf(addr, certificate)
+  constructor (addr: string, { token, certificate, proxy }: Credentials) {
+    this.#endpoint = endpointOf(addr, certificate, proxy)
     this.#agent = this.#endpoint.agent({ keepAlive: true, timeout: IDLE_MS })
     this.#token = token
   }

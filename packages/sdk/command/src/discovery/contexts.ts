@@ -19,6 +19,8 @@ export interface Gateway {
 /** Where a cluster is reached, and as whom. Its own `addr` is the one that the user has given, and never changes. */
 export interface SavedContext extends Gateway {
   readonly token?: string
+  /** Whether its commands follow HTTPS_PROXY. */
+  readonly usesProxy?: boolean
 }
 
 export interface Contexts {

@@ -4,6 +4,7 @@
  */
 import { type Contexts, changeContexts } from './contexts.ts'
 import type { AgentLocation, Environment } from './discovery.ts'
+import { proxyOption } from './http-proxy.ts'
 import { knownVoters } from './known-voters.ts'
 import { readPrivate, writePrivate } from './private-file.ts'
 
@@ -16,12 +17,17 @@ export interface Credentials {
   readonly token?: string
   /** PEM of the certificate that the agent made for itself. */
   readonly certificate?: string
+  /** URL of the HTTP proxy on the way. */
+  readonly proxy?: string
 }
 
 function credentialsFor ({ addr, context }: AgentLocation, env: Environment): Credentials {
   const token = env['HIVEMIND_TOKEN'] ?? context?.token ?? readPrivate<Tokens>(env, FILE, {})[addr]
   const certificate = context?.certificate
-  return { ...token === undefined ? {} : { token }, ...certificate === undefined ? {} : { certificate } }
+  return {
+    ...token === undefined ? {} : { token }, ...certificate === undefined ? {} : { certificate },
+    ...proxyOption(addr, context, env)
+  }
 }
 
 export interface Destination extends Credentials { readonly addr: string }
@@ -39,7 +45,8 @@ export async function destinationOf (
   if (context === undefined || !addr.startsWith('https://')) return { addr, ...credentials }
   const { chooseGateway } = await import('./failover.ts')
   const { token = '' } = credentials
-  return { ...await chooseGateway(context, { env, token, deadlineMs, signal }), ...token && { token } }
+  const gateway = await chooseGateway(context, { env, token, deadlineMs, signal })
+  return { ...gateway, ...token && { token }, ...proxyOption(gateway.addr, context, env) }
 }
 
 /**

@@ -11,6 +11,7 @@ import { HivemindError } from '@hivemind/base'
 import { lacksVoterPorts } from '../compat.ts'
 import type { Gateway, NamedContext } from './contexts.ts'
 import type { Environment } from './discovery.ts'
+import { proxyOption } from './http-proxy.ts'
 import { type KnownVoter, type KnownVoters, keepVoters, knownVoters } from './known-voters.ts'
 
 /** The next voter is tried when the one before has not answered by then. */
@@ -42,7 +43,8 @@ export async function chooseGateway (context: NamedContext, search: Search): Pro
   const [first] = gateways
   if (first === undefined) throw excludedError(context)
   if (gateways.length === 1 && !isDue) return first
-  const candidates = gateways.map(gateway => ({ gateway, client: connect({ ...gateway, token, deadlineMs }) }))
+  const candidates = gateways.map(gateway =>
+    ({ gateway, client: connect({ ...gateway, ...proxyOption(gateway.addr, context, env), token, deadlineMs }) }))
   try {
     const { gateway, client, isWorking } = await bestAnswer(candidates, signal)
     if (isWorking && (isDue || gateway.addr !== first.addr))

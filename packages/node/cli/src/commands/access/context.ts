@@ -10,11 +10,11 @@ import {
   forgetVoters,
   knownVoters,
   readContexts,
-  type SavedContext,
+  proxyOption,
   usageError
 } from '@hivemind/command'
 import { renderTable } from '@hivemind/command/output'
-import { contextUseText, saveContext } from '../../access/new-context.ts'
+import { contextUseText, reachAgent, saveContext } from '../../access/new-context.ts'
 
 const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/i
 
@@ -23,7 +23,8 @@ export const contextAdd = defineCommand({
   about: 'Add a cluster elsewhere, so that commands on this machine can reach it.',
   details: 'An admin makes the link with "hivemind person add" or "hivemind person link"; one from "hivemind agent ' +
     'https" needs "hivemind auth login" afterwards. This machine needs no agent. It keeps the certificate of the ' +
-    'agent, and learns from it the other voters with an open HTTPS port, which commands use while it is down.',
+    'agent, and learns from it the other voters with an open HTTPS port, which commands use while it is down. If the ' +
+    'agent answers through the proxy in HTTPS_PROXY, the context goes on following that variable.',
   examples: ['hivemind context add prod \'https://10.0.0.1:7443/#hml_ann....\''],
   operands: [
     { name: 'NAME', about: 'A name for the cluster on this machine.' },
@@ -35,16 +36,14 @@ export const contextAdd = defineCommand({
     const before = readContexts(env)
     if (Object.hasOwn(before.contexts, name) && !replace)
       throw usageError(`there is already a context "${name}"`, 'Add --replace, or choose another name.')
-    const { parseLoginLink, pinnedCertificate, urlOf } = await import('@hivemind/api')
+    const { parseLoginLink } = await import('@hivemind/api')
     const { signIn } = await import('../../access/sign-in.ts')
-    const { host, port, pin, login } = parseLoginLink(link)
-    const addr = urlOf({ host, port })
-    const saved: SavedContext =
-      { addr, ...pin === '' ? {} : { certificate: await pinnedCertificate(host, port, pin) } }
-    const client = await dial(addr, globals.timeout, saved)
+    const { login, ...agent } = parseLoginLink(link)
+    const saved = await reachAgent(agent, env, globals.timeout)
+    const { addr } = saved
+    const client = await dial(addr, globals.timeout, { ...saved, ...proxyOption(addr, saved, env) })
     closing.push(() => client.close())
     const person = login === '' ? null : await signIn(client, login)
-    if (person === null) await client.call('livez')
     const token = person === null ? {} : { token: person.token }
     const isUsed = saveContext(env, name, { ...saved, ...token })
     // The first use of a context learns its voters. If that fails, the next command does it.
