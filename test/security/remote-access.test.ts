@@ -18,7 +18,8 @@ import { openProvider, signInAs } from '../support/openid-provider.ts'
 import { freePort } from '../support/ports.ts'
 
 const ROUTES = Object.keys(PATHS) as RouteName[]
-const fleet = new Fleet()
+// Single sign-on then uses the requests that know of a proxy, and must bypass this one for a provider on loopback.
+const fleet = new Fleet({ HIVEMIND_PROXY: 'http://127.0.0.1:1' })
 const homes = mkdtempSync(join(tmpdir(), 'hm-homes-'))
 t.teardown(async () => { await fleet.stop(); rmSync(homes, { recursive: true }) })
 
