@@ -9,8 +9,8 @@ import {
   findAgent,
   forgetVoters,
   knownVoters,
-  readContexts,
   proxyOption,
+  readContexts,
   usageError
 } from '@hivemind/command'
 import { renderTable } from '@hivemind/command/output'
