@@ -105,7 +105,8 @@ export function connectVoters (voter: VoterRequests, options: VoterClientOptions
     try {
       const denied = CHANGES.has(name) ? checkVoterOnly(control(), from, 'change secrets') : null
       if (denied !== null) throw new HivemindError(denied)
-      if (AUDITED.has(name)) audit.admit(record)
+      // A role works for all callers, so one of them must not be able to get it refused.
+      if (AUDITED.has(name) && role === undefined) audit.admit(record)
       const answer = await voter[name](input as never, from)
       if (AUDITED.has(name)) audit.record({ event: 'secret-used', ...record })
       return answer

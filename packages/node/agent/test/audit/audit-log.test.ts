@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline'
 import t, { type Test } from 'tap'
 import { AuditLog, type AuditRecord, Syslog } from '../../src/audit/audit-log.ts'
 import { roleCallHandlers } from '../../src/roles/reach/handlers.ts'
+import { connectVoters } from '../../src/secrets/voter-requests.ts'
 
 const RECORD: AuditRecord = {
   event: 'call-refused', actor: 'nobody', from: '10.0.0.9', object: 'role-enable', code: 'HIVE_API_UNAUTHENTICATED'
@@ -97,6 +98,18 @@ t.test('an ask beyond the budget does not reach its role, unless it only reads',
   await send('logs', true)
   t.strictSame(asked, ['logs'])
   t.match((await written()).at(-1), { event: 'role-refused', object: 'hypervisor exec', code: 'HIVE_BUSY' })
+})
+
+t.test('a role that callers have kept busy still gets its secrets, and a token beyond its budget sets none', async t => {
+  const { audit, written } = frozen(t)
+  for (const actor of ['role:deployer', ACT.actor])
+    for (let count = 0; count < 5_000; count++) audit.record({ ...ACT, actor })
+  const ask = connectVoters({ async read () {}, async set () {} } as never, {
+    self: 'a', audit, control: () => ({ voters: ['a'], members: new Map() }), leader: () => 'a', calls: { handle () {} }
+  } as never)
+  await ask('read', { role: 'deployer', name: 'key' } as never, 1_000)
+  await t.rejects(ask('set', { actor: ACT.actor, name: 'key' } as never, 1_000), { code: 'HIVE_BUSY' })
+  t.strictSame((await written()).slice(10_000).map(({ event }) => event), ['secret-used', 'secret-refused'])
 })
 
 t.test('without a disk and a syslog the agent warns once about each, and goes on', async t => {
