@@ -6,7 +6,7 @@ import { copyPackage, ROOT } from './assemble.ts'
 import { readManifest } from './dependencies.ts'
 
 /** Of installed packages. A checkout brings its own Node, so its packages require none: npm would warn about each. */
-const ENGINES = { node: '>=24' }
+const ENGINES = { node: '>=24.5' } // Earlier ones would ignore an HTTP proxy.
 
 /** @returns path of the tarball */
 function pack (folder: string, release: string): string {
