@@ -6,7 +6,7 @@
  */
 import { Resolver } from 'node:dns/promises'
 import t from 'tap'
-import { expectOk, Fleet } from '../support/fleet.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 
 const NAME = 'web.service.hive.internal'
@@ -26,4 +26,20 @@ t.test('a registered service has an address and a port in DNS', async t => {
   await hivemind('service', 'register', 'web', '--port', '8080', '--address', '127.0.0.21')
   t.same(await resolver.resolve4(NAME), ['127.0.0.21'])
   t.match(await resolver.resolveSrv(NAME), [{ port: 8080 }])
+})
+
+t.test('the service is never denied while the agent starts, and is answered after an update', async t => {
+  const outcomeOf = async (name: string): Promise<string | undefined> =>
+    await resolver.resolve4(name).then(String, (error: NodeJS.ErrnoException) => error.code)
+  const outcomes = new Set<string | undefined>()
+  const loaded = async (): Promise<unknown> => await until('the denial of an unknown service', async () => {
+    outcomes.add(await outcomeOf(NAME))
+    return await outcomeOf(`no-${NAME}`) === 'ENOTFOUND'
+  })
+  await fleet.kill('a')
+  await until('the end of the name server', async () => await outcomeOf(NAME) === 'ECONNREFUSED')
+  await Promise.all([fleet.start('a'), loaded()])
+  await hivemind('role', 'update', 'dns', '--set', 'responsesPerSecond=0')
+  t.equal(await outcomeOf(NAME), '127.0.0.21')
+  t.same([...outcomes].filter(code => code === 'ENOTFOUND' || code === 'ENODATA'), [])
 })

@@ -6,8 +6,8 @@
  */
 import { CERTIFICATE, GUEST_NETWORKS, MACHINE, type NamedGuest } from '@hivemind/contracts'
 import {
-  addressesOf, type MemberRow, publishedServices, type ResourceRow, type RoleState, type RowChanges, SERVICES,
-  type StateChanges, type StateTracker
+  addressesOf, type FeedRow, type MemberRow, publishedServices, type ResourceRow, type RoleState, type RowChanges,
+  SERVICES, type StateChanges, type StateTracker
 } from '@hivemind/role'
 import { ChallengeRecords } from './challenges/records.ts'
 import { LOGGED_GUESTS } from './compat.ts'
@@ -38,7 +38,7 @@ export class Directory implements StateTracker<View> {
   readonly #builder: ZoneBuilder
   readonly #members = new Map<string, MemberRow>()
   readonly #services = new Map<string, ReturnType<typeof publishedServices> & Pick<Host, 'seq'>>()
-  readonly #servers = new Map<string, Host['server']>()
+  readonly #servers = new Map<string, Pick<Host, 'server'> & Pick<FeedRow, 'at'>>()
   readonly #guests = new Map<string, readonly NamedGuest[]>()
   readonly #logged = new LoggedGuests()
   readonly #hosts = new Map<string, Host>()
@@ -70,6 +70,26 @@ export class Directory implements StateTracker<View> {
   /** All hosts, sorted by name. */
   get hosts (): readonly Host[] {
     return [...this.#hosts.values()].sort((one, other) => one.name < other.name ? -1 : 1)
+  }
+
+  /** When a name server last published its address under the present agent; null if none has. */
+  get announcedAt (): number | null {
+    const own = this.#servers.get(this.#self.id)
+    return own?.server ? own.at : null
+  }
+
+  /**
+   * Whether each reachable node has reported on its topics. The roles of this node may be starting too, and add their
+   * services one by one, so its own report of services never counts as complete.
+   */
+  get hasAllReports (): boolean {
+    const reports = Object.entries({
+      [SERVICES]: this.#services, [SERVERS]: this.#servers, [GUEST_NETWORKS.name]: this.#guests
+    })
+    return [...this.#members.values()].every(({ id, reachable, publishes = [] }) => {
+      if (id === this.#self.id && publishes.includes(SERVICES)) return false
+      return !reachable || reports.every(([topic, origins]) => origins.has(id) || !publishes.includes(topic))
+    })
   }
 
   apply ({ members, resources, feeds, capabilities }: StateChanges): void {
@@ -135,7 +155,7 @@ export class Directory implements StateTracker<View> {
     for (const row of put) {
       const { topic, origin, boot, seq, at } = row
       if (topic === SERVICES) this.#services.set(origin, { ...publishedServices(row), seq: { boot, seq, at } })
-      else if (topic === SERVERS) this.#servers.set(origin, serverOf(row))
+      else if (topic === SERVERS) this.#servers.set(origin, { server: serverOf(row), at })
       else if (topic === GUEST_NETWORKS.name)
         this.#guests.set(origin, GUEST_NETWORKS.schema.safeParse(row.facts).data?.guests ?? [])
       this.#changedHosts.add(origin)
@@ -173,7 +193,8 @@ export class Directory implements StateTracker<View> {
     const guests = this.#guests.get(id) ?? []
     const host: Host = {
       id, name, seq, services: this.#machines.servicesOf(name, services), addresses: addressesOf(member),
-      server: this.#servers.get(id) ?? null, guests: this.#checksGuests ? this.#logged.credible(id, guests) : guests,
+      server: this.#servers.get(id)?.server ?? null,
+      guests: this.#checksGuests ? this.#logged.credible(id, guests) : guests,
       ...member.isDraining === true && { isDraining: true },
       reachable: member.reachable || id === this.#self.id // A client that gets an answer can reach this node.
     }
@@ -219,7 +240,7 @@ export class Directory implements StateTracker<View> {
 
   /** The first reachable name server, by name: the same on all nodes. */
   get primaryServer (): string {
-    const names = [...this.#servers].flatMap(([id, server]) => {
+    const names = [...this.#servers].flatMap(([id, { server }]) => {
       const host = this.#hosts.get(id)
       return server !== null && host?.reachable === true ? [host.name] : []
     })

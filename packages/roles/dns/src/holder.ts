@@ -14,9 +14,12 @@ export class ServerHolder {
   #server: NameServer | null = null
   /** Why the server could not start; empty before the first attempt, and after a successful one. */
   #failure = ''
+  /** The signal of the grant under which the server runs. */
+  #grant: AbortSignal | null = null
   readonly #check = new SelfCheck()
 
   get isServing (): boolean { return this.#server !== null }
+  get isReady (): boolean { return this.#server?.status.isLoading === false }
 
   problems (): readonly Problem[] {
     if (this.#server === null)
@@ -44,7 +47,11 @@ export class ServerHolder {
 
   async reconcile (directory: Directory, context: Context<Config>): Promise<void> {
     const { config, signal } = context
-    if (this.#server !== null) return this.#server.update()
+    if (this.#server?.directory === directory) {
+      this.#holdUnder(signal)
+      return this.#server.reconcile(context)
+    }
+    this.#close()
     const opened = await NameServer.open(config, directory, context).catch((error: Error) => {
       const [owner] = error.message.includes('EADDRINUSE')
         ? programsAt(requireListenAddress(config, context.self.name).port, ['udp', 'tcp']) : []
@@ -54,9 +61,22 @@ export class ServerHolder {
     this.#failure = ''
     if (signal.aborted) return opened.close()
     this.#server = opened
-    signal.addEventListener('abort', () => {
-      opened.close()
-      this.#server = null
-    }, { once: true })
+    this.#holdUnder(signal)
+  }
+
+  /**
+   * The end of a rolling update gives all holders a new fence at once, which aborts their signals. `reconcile` follows
+   * in the same turn of the event loop, so the server closes only if no new grant has taken it over by the next turn.
+   */
+  #holdUnder (grant: AbortSignal): void {
+    if (grant === this.#grant) return
+    this.#grant = grant
+    const closeIfLost = (): void => { if (grant === this.#grant) this.#close() }
+    grant.addEventListener('abort', () => setImmediate(closeIfLost), { once: true })
+  }
+
+  #close (): void {
+    this.#server?.close()
+    this.#server = null
   }
 }

@@ -52,7 +52,7 @@ export const role = defineRole({
   checkResource: (row, { directory }) =>
     row.kind === DNS_RECORD.name ? directory.problemOf(row, holder.isServing) : null,
   reconcile: async ({ directory }, context) => await holder.reconcile(directory, context),
-  ready: () => holder.isServing,
+  ready: () => holder.isReady,
   every: { probe: { ms: SelfCheck.EVERY_MS, run: async context => await holder.probe(context) } },
   problems: () => holder.problems(),
   metrics: () => holder.metrics(),

@@ -9,7 +9,7 @@ import type { NameServer } from './name-server.ts'
 import { answer } from './queries/answer.ts'
 import { statusRecord } from './queries/status-records.ts'
 import type { Host } from './view.ts'
-import { parseType, rcodeText, typeText } from './wire/constants.ts'
+import { parseType, RCODE, rcodeText, typeText } from './wire/constants.ts'
 import { keyOf, type Name, type NameKey, nameText, parseName } from './wire/name.ts'
 import { rdataText } from './wire/rdata.ts'
 import type { RecordSet } from './wire/response-writer.ts'
@@ -99,7 +99,8 @@ export function runQuery (server: NameServer, text: string, typeName: string) {
       statusRecord(zone, key, server.main, status, Date.now()))
   })
   const absolute = ask(requireName(text, 'name'))
-  const { name, found } = absolute.found.authoritative || text.endsWith('.')
+  const isOurs = absolute.found.authoritative || absolute.found.rcode === RCODE.serverFailure
+  const { name, found } = isOurs || text.endsWith('.')
     ? absolute
     : ask(requireName(`${text}.${nameText(server.main)}`, 'name'))
   const rows = (sets: readonly RecordSet[]): readonly RecordRow[] => sets.flatMap(rowsOf)

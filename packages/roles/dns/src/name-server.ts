@@ -15,6 +15,7 @@ import type { Config } from './config.ts'
 import { checkDriver, type Keys, readKeys, requireListenAddress } from './config-check.ts'
 import type { Directory } from './directory.ts'
 import { DynamicUpdateClient, type DynamicUpdateOptions, type DynamicUpdateStatus } from './dynamic-update/client.ts'
+import { Loading } from './loading.ts'
 import { type Counters, sumCounters } from './queries/counters.ts'
 import { Responder } from './queries/responder.ts'
 import { type StatusChange, StatusTable, statusRecord } from './queries/status-records.ts'
@@ -34,7 +35,9 @@ export class NameServer {
   readonly directory: Directory
   readonly status = new StatusTable()
   readonly main: Name
-  readonly #context: RoleContext
+  #context: RoleContext
+  /** Null once the server knows the services. */
+  #loading: Loading | null
   readonly #key: Key | null
   readonly #responder: Responder
   readonly #notifySender: NotifySender
@@ -53,6 +56,7 @@ export class NameServer {
     this.directory = directory
     this.main = parseName(config.zone) as Name
     this.#context = context
+    this.#loading = new Loading(directory)
     this.#serials = serials
     this.#key = key
     const { transfer: { allow, notify: targets }, responsesPerSecond, clients } = config
@@ -61,6 +65,7 @@ export class NameServer {
       clients: clients && rangesOf(clients),
       isNode: nodeAddressTest(clients, this.status),
       transfers: { allow, key },
+      isLoading: () => this.status.isLoading,
       seed: randomInt(2 ** 31),
       lookUpStatus: (zone, name) => statusRecord(zone, name, this.main, this.status, Date.now())
     }, new Map([...directory.zones].map(([key, { zone }]) => [key, zone])), directory.zones)
@@ -130,10 +135,19 @@ export class NameServer {
   /** Number of threads that receive datagrams in batches; 0 when this thread receives them one at a time. */
   get workers (): number { return this.#listener?.counts.length ?? 0 }
 
+  /** @param context - replaces the earlier one, which can publish nothing after a change of the fence */
+  reconcile (context: RoleContext): void {
+    this.#context = context
+    this.update()
+  }
+
   /** Bring the zones up to date. @param forceNewSerials - also for zones that did not change */
   update (forceNewSerials = false): void {
     const { challenges } = this.directory
-    this.#commit(forceNewSerials)
+    const endsLoading = this.#loading?.continues(this.#context) === false
+    if (endsLoading) this.#loading = null
+    // New serials clear the cached failures, and make the secondaries copy the zones.
+    this.#commit(forceNewSerials || endsLoading)
     // Challenges are placed after the commit, because they are checked for conflicts with all other records.
     if (challenges.place(Date.now())) {
       this.#commit(false)
@@ -149,7 +163,7 @@ export class NameServer {
       Math.max(Math.floor(steadyNow() / 1_000), (this.#serials.get(nameText(zone)) ?? 0) + 1), forceNewSerials)
     const status: StatusChange = {
       versions, degradedSince: degraded ? this.status.degradedSince ?? now : null,
-      changedAt: zones.length > 0 ? now : this.status.changedAt
+      changedAt: zones.length > 0 ? now : this.status.changedAt, isLoading: this.#loading !== null
     }
     this.status.apply(status)
     for (const { zone } of zones) this.#serials.set(nameText(zone.key), zone.serial)
@@ -158,9 +172,10 @@ export class NameServer {
       this.#responder.clearCache()
     }
     this.#listener?.send({ type: 'change', zones: zones.map(updateOf), status })
+    this.#reportStatus()
+    if (status.isLoading) return
     for (const { zone } of zones) this.#notifySender.notify(zone)
     this.#updateRemoteZone(zones)
-    this.#reportStatus()
   }
 
   /** Only the primary server sends updates; those of other servers would conflict with them. */
@@ -180,8 +195,9 @@ export class NameServer {
     const { problemCount } = this.directory
     const problems = problemCount === 0 ? '' : `, ${problemCount} problems`
     const quorum = this.status.degradedSince === null ? '' : ', no quorum'
+    const loading = this.status.isLoading ? ', waiting for the services of the nodes' : ''
     const names = `${this.config.zone} serial ${serial}, ${nodes?.size ?? 0} names`
-    this.#context.report(`${names}, port ${this.port}${problems}${quorum}`)
+    this.#context.report(`${names}, port ${this.port}${problems}${quorum}${loading}`)
   }
 
   #logFailure (error: unknown): void {

@@ -152,7 +152,7 @@ t.test('an address in use is reported, and a released one can be used again at o
   for (let times = 0; times < 3; times++) {
     const failed = cluster.failures.length
     await cluster.revoke()
-    cluster.grant()
+    cluster.restart().grant()
     await cluster.settled()
     t.equal(cluster.failures.length, failed)
     t.equal((await zones(cluster)).workers, 1)

@@ -30,4 +30,5 @@ export function dnsAnswerText (answer: DnsAnswer, style: Style): string {
   ].join('\n')
 }
 
-export const exitCodeOf = ({ rcode }: DnsAnswer): ExitCode => rcode === 'NXDOMAIN' ? EXIT.notFound : EXIT.ok
+export const exitCodeOf = ({ rcode }: DnsAnswer): ExitCode =>
+  rcode === 'NXDOMAIN' ? EXIT.notFound : rcode === 'SERVFAIL' ? EXIT.failure : EXIT.ok

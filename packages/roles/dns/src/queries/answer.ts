@@ -13,8 +13,11 @@ import { closestZone, lookUp, recordSetAt, type Zone } from '../zone/zone.ts'
 
 export type Zones = ReadonlyMap<NameKey, Zone>
 
-/** Looks up records that are created for each query, such as `_age`. Zone transfers do not contain them. */
-export type StatusLookup = (zone: Zone, key: NameKey) => RecordSet | null
+/**
+ * Looks up records that are created for each query, such as `_age`. Zone transfers do not contain them. It returns
+ * `unknown` for a name that a starting server can neither answer nor deny.
+ */
+export type StatusLookup = (zone: Zone, key: NameKey) => RecordSet | 'unknown' | null
 
 /** Limit for CNAME chains, which may be loops. */
 const ALIASES_MAX = 8
@@ -57,6 +60,7 @@ function answerType (
     const current: Zone = zone
     const key = keyOf(name)
     const statusSet = lookUpStatus(current, key)
+    if (statusSet === 'unknown') return errorAnswer(RCODE.serverFailure)
     const result = statusSet === null
       ? lookUp(current, name, key, type)
       : statusSet.type === type ? { type: 'answer', sets: [statusSet] } as const : { type: 'no-data' } as const

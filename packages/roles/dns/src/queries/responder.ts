@@ -30,6 +30,8 @@ export interface ResponderOptions {
   /** Whether an address of a sender is that of a node, which may query as well. */
   readonly isNode?: ((address: string) => boolean) | undefined
   readonly lookUpStatus: StatusLookup
+  /** Whether the zones are still incomplete, so that no secondary may copy them. */
+  readonly isLoading?: () => boolean
   /** Rate counts, shared by all threads that serve the same address. */
   readonly limits?: Int32Array
   readonly counts?: CounterArray
@@ -245,14 +247,17 @@ export class Responder {
     const histories = this.#histories.get(keyOf(query.name))
     // A transfer reveals every name of the zone, so nobody gets one while neither is configured.
     const isEnabled = transfers.allow.length > 0 || transfers.key !== null
-    if (histories === undefined || !isEnabled || !byAddress || !byKey) {
-      const rcode = histories === undefined ? RCODE.notAuth : RCODE.refused
-      incrementRcode(this.counts, rcode)
-      return yield writeAnswer(query, errorAnswer(rcode), TCP_BYTES_MAX)
-    }
+    if (histories === undefined) return yield this.#denyTransfer(query, RCODE.notAuth)
+    if (!isEnabled || !byAddress || !byKey) return yield this.#denyTransfer(query, RCODE.refused)
+    if (this.#options.isLoading?.() === true) return yield this.#denyTransfer(query, RCODE.serverFailure)
     incrementRcode(this.counts, RCODE.noError)
     increment(this.counts, COUNTER.copies)
     yield * transferPackets(query, histories)
+  }
+
+  #denyTransfer (query: Query, rcode: number): Buffer {
+    incrementRcode(this.counts, rcode)
+    return writeAnswer(query, errorAnswer(rcode), TCP_BYTES_MAX)
   }
 }
 

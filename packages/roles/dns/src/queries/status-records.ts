@@ -5,10 +5,11 @@
  */
 import type { Host } from '../view.ts'
 import { TYPE } from '../wire/constants.ts'
-import { joined, keyOf, label, type Name, type NameKey, parentOf } from '../wire/name.ts'
+import { isBelow, joined, keyOf, label, type Name, type NameKey, parentOf } from '../wire/name.ts'
 import { addressRdata, txtRdata } from '../wire/rdata.ts'
-import type { RecordSet } from '../wire/response-writer.ts'
+import { reportedDomains } from '../zone/records.ts'
 import type { Zone } from '../zone/zone.ts'
+import type { StatusLookup } from './answer.ts'
 
 const AGE = label('_age')
 const SEQ = label('_seq')
@@ -23,10 +24,12 @@ export interface ServerStatus {
   readonly degradedSince: number | null
   /** When a zone last changed, in milliseconds. */
   readonly changedAt: number
+  /** Whether the server still waits for the reports of the nodes (loading.ts). */
+  readonly isLoading: boolean
 }
 
 /** How the status differs from the one before; null for hosts that are gone. */
-export interface StatusChange extends Pick<ServerStatus, 'degradedSince' | 'changedAt'> {
+export interface StatusChange extends Omit<ServerStatus, 'hosts'> {
   readonly versions: ReadonlyArray<readonly [host: string, version: HostVersion | null]>
 }
 
@@ -35,6 +38,7 @@ export class StatusTable implements ServerStatus {
   readonly hosts = new Map<string, HostVersion>()
   degradedSince: number | null = null
   changedAt = 0
+  isLoading = false
   /** Addresses of all nodes as in A and AAAA records; null after a change, until somebody asks. */
   #nodes: ReadonlySet<string> | null = null
 
@@ -44,9 +48,10 @@ export class StatusTable implements ServerStatus {
     return this.#nodes.has(address)
   }
 
-  apply ({ degradedSince, changedAt, versions }: StatusChange): void {
+  apply ({ degradedSince, changedAt, isLoading, versions }: StatusChange): void {
     this.degradedSince = degradedSince
     this.changedAt = changedAt
+    this.isLoading = isLoading
     for (const [host, version] of versions) {
       if (this.hosts.get(host)?.addresses.join() !== version?.addresses.join()) this.#nodes = null
       if (version === null) this.hosts.delete(host)
@@ -74,10 +79,18 @@ function seqText ({ hosts }: ServerStatus, host: string, now: number): string | 
   return `boot ${seq.boot} seq ${seq.seq} age ${Math.max(0, Math.round((now - seq.at) / 1_000))}`
 }
 
-/** The status record with this name; null for other names. */
+/** Whether a name has no records, and a report that is still missing could give it some, or create it. */
+function awaitsReport ({ nodes }: Zone, key: NameKey, main: Name): boolean {
+  const node = nodes.get(key)
+  return reportedDomains(main).map(keyOf).some(domain =>
+    key === domain ? node === undefined : isBelow(key, domain) && (node?.sets.length ?? 0) === 0)
+}
+
+/** The status record with this name; `unknown` for a name that is not loaded yet; null for other names. */
 export function statusRecord (
   zone: Zone, key: NameKey, main: Name, status: ServerStatus, now: number
-): RecordSet | null {
+): ReturnType<StatusLookup> {
+  if (status.isLoading && awaitsReport(zone, key, main)) return 'unknown'
   if (key.charCodeAt(1) !== UNDERSCORE || zone.key !== keyOf(main)) return null
   const texts = textsFor(zone, key, status, now)
   return texts === null

@@ -71,6 +71,9 @@ function setProblem ({ name, type, rdatas: [rdata = ''] }: RecordSet): string | 
   return null
 }
 
+/** The domains whose names come from the reports of nodes, and not from the log. */
+export const reportedDomains = (main: Name): readonly Name[] => [joined(SERVICE, main), joined(GUEST, main)]
+
 export const nodeName = (host: string, main: Name): Name => joined(label(host) + NODE, main)
 
 /** Names of owners are in lower case. */

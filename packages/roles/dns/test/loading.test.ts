@@ -1,0 +1,132 @@
+/** A name server that starts denies no name that it cannot know yet, and the end of an update does not close it. */
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { connect, type Socket } from 'node:net'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { FeedRow, MemberRow, ResourceRow, RoleState } from '@hivemind/role'
+import { type Harness, harness } from '@hivemind/role/harness'
+import t, { type Test } from 'tap'
+import { role } from '../src/index.ts'
+import { decode, encodeQuery } from './dns-messages.ts'
+import { UdpClient } from './knot.ts'
+import { useTemporaryDirectory } from './temporary-directory.ts'
+
+useTemporaryDirectory(t)
+
+const self = { id: 'a', name: 'a' }
+const member = (name: string, publishes: readonly string[], reachable = true): MemberRow =>
+  ({ id: name, name, addresses: ['127.0.0.1:7'], reachable, publishes })
+const members = [member('a', []), member('b', ['services']), member('c', ['services'])]
+const offer = (origin: string, service: string): FeedRow => ({
+  topic: 'services', origin, boot: 1, seq: 1, at: 0,
+  facts: { [`service/${service}`]: { port: 80, protocol: 'tcp', tags: [], health: 'passing' } }
+})
+const record = (name: string, type: string, value: string): ResourceRow => ({
+  id: name, kind: 'dns-record', name, tags: {}, parent: '', keys: [], version: 1,
+  definition: { name: `${name}.hive.test`, type, values: [value] }
+})
+
+/** The monotonic clock stands still unless a test moves it. */
+let nowMs = 0
+
+async function start (t: Test, state: Partial<RoleState>, over: object = {}): Promise<Harness> {
+  t.capture(performance, 'now', () => nowMs)
+  const config = { zone: 'hive.test', listen: '127.0.0.1:0', workers: 0, transfer: { allow: ['127.0.0.1'] }, ...over }
+  const cluster = harness(role, { config, self }).apply({ members, ...state }).grant()
+  t.teardown(async () => await cluster.stop())
+  await cluster.settled()
+  return cluster
+}
+
+const portOf = ({ published }: Harness): number =>
+  (published.get('dns') as { readonly server: { readonly port: number } }).server.port
+const isReady = ({ said }: Harness): boolean | undefined => said.findLast(one => one.type === 'reconciled')?.ready
+
+async function overUdp (cluster: Harness, name: string, type = 'A'): Promise<string> {
+  const client = await UdpClient.to(portOf(cluster))
+  const answer = await client.query(encodeQuery(`${name}.hive.test ${type}`), 20_000).finally(() => client.close())
+  return answer === null ? 'no answer' : decode(answer).head
+}
+
+async function overTcp (socket: Socket, query: Buffer): Promise<string> {
+  socket.end(Buffer.concat([Buffer.from([0, query.length]), query]))
+  return decode(Buffer.concat(await socket.toArray()).subarray(2)).head
+}
+
+const transfers = async (cluster: Harness): Promise<readonly string[]> => await Promise.all(
+  [encodeQuery('hive.test AXFR'), encodeQuery('hive.test IXFR', { from: 1 })]
+    .map(async query => await overTcp(connect(portOf(cluster), '127.0.0.1'), query)))
+
+for (const workers of [0, 1]) {
+  t.test(`a server with ${workers} workers answers only what it knows until all nodes have reported`, async t => {
+    const resources = [record('www', 'CNAME', 'web.service.hive.test')]
+    const cluster = await start(t, { resources, feeds: [offer('b', 'db')] }, { workers })
+    for (const name of ['web.service', '_web._tcp.service', 'none.service', 'one.guest', 'guest', 'www'])
+      t.equal(await overUdp(cluster, name), 'SERVFAIL', name)
+    t.match(await cluster.ask('query', { name: 'web.service.hive.test' }), { rcode: 'SERVFAIL' })
+    for (const name of ['db.service', 'service', 'b.node']) t.equal(await overUdp(cluster, name), 'NOERROR aa', name)
+    t.equal(await overUdp(cluster, 'db.service', 'AAAA'), 'NOERROR aa')
+    t.equal(await overUdp(cluster, 'none'), 'NXDOMAIN aa')
+    t.same(await transfers(cluster), ['SERVFAIL', 'SERVFAIL'])
+    t.equal(isReady(cluster), false)
+
+    await cluster.apply({ feeds: [offer('b', 'db'), offer('c', 'web')] }).settled()
+    t.equal(await overUdp(cluster, 'web.service'), 'NOERROR aa')
+    t.equal(await overUdp(cluster, 'none.service'), 'NXDOMAIN aa')
+    t.same(await transfers(cluster), ['NOERROR aa', 'NOERROR aa'])
+    t.equal(isReady(cluster), true)
+  })
+}
+
+t.test('the first NOTIFY announces the complete zone', async t => {
+  const secondary = createSocket('udp4').bind(0, '127.0.0.1')
+  t.teardown(() => secondary.close())
+  await once(secondary, 'listening')
+  const notified = once(secondary, 'message')
+  const transfer = { allow: ['127.0.0.1'], notify: [`127.0.0.1:${secondary.address().port}`] }
+  const cluster = await start(t, {}, { transfer })
+  await overUdp(cluster, 'web.service')
+  await cluster.apply({ feeds: [offer('b', 'db'), offer('c', 'web')] }).settled()
+  const { zones: [{ serial }] } = await cluster.ask('zones') as { readonly zones: [{ readonly serial: number }] }
+  const [message] = await notified as [Buffer]
+  t.match(decode(message).answers[0], ` ${serial} `)
+})
+
+t.test('a wildcard does not answer for a service that is not known yet', async t => {
+  t.equal(await overUdp(await start(t, { resources: [record('*', 'A', '10.0.0.9')] }), 'web.service'), 'SERVFAIL')
+})
+
+t.test('a lone node waits for its own roles for a limited time', async t => {
+  const cluster = await start(t, { members: [member('a', ['services'])], feeds: [offer('a', 'db')] }, { workers: 1 })
+  t.equal(await overUdp(cluster, 'web.service'), 'SERVFAIL')
+  nowMs += 4_000
+  await cluster.grant().settled()
+  t.equal(await overUdp(cluster, 'web.service'), 'NXDOMAIN aa')
+  t.equal(isReady(cluster), true)
+})
+
+t.test('a server waits neither for an unreachable node nor for one that joins later', async t => {
+  const cluster = await start(t, { members: [member('a', []), member('b', ['services'], false)] })
+  t.equal(isReady(cluster), true)
+  await cluster.apply({ members }).settled()
+  t.equal(isReady(cluster), true)
+})
+
+t.test('a server that replaces another under the same agent does not wait again', async t => {
+  const facts = { server: { host: '127.0.0.1', port: 53 } }
+  const feeds = [{ topic: 'dns', origin: 'a', boot: 1, seq: 1, at: Date.now() - 60_000, facts }]
+  t.equal(isReady(await start(t, { feeds })), true)
+})
+
+t.test('a new fence closes no connection, and the loss of the role closes the port', async t => {
+  const cluster = await start(t, { feeds: [offer('b', 'db'), offer('c', 'web')] })
+  const port = portOf(cluster)
+  const socket = connect(port, '127.0.0.1')
+  await once(socket, 'connect')
+  await cluster.grant().settled()
+  await nextTurn()
+  t.equal(await overTcp(socket, encodeQuery('web.service.hive.test')), 'NOERROR aa')
+  await cluster.revoke()
+  await nextTurn()
+  await t.rejects(once(connect(port, '127.0.0.1'), 'connect'), { code: 'ECONNREFUSED' })
+})
