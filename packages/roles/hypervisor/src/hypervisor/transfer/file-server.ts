@@ -47,7 +47,15 @@ export interface ServedFiles {
 class NotHere extends Error {}
 
 export function makeFileServer (files: ServedFiles, key: () => Buffer | null): Server {
-  const server = createServer(serverOptions(key), (request, response) => {
+  const provenKeys = new WeakMap<object, Buffer | null>()
+  const options = serverOptions(socket => {
+    provenKeys.set(socket, key())
+    return key()
+  })
+  const server = createServer(options, (request, response) => {
+    // A connection may outlive its key, and a resumed TLS session has proved none.
+    const proven = provenKeys.get(request.socket)
+    if (!proven || key()?.equals(proven) !== true) return void response.destroy()
     answer(request, response, files).catch((error: Error) => {
       if (response.headersSent || response.destroyed) return void response.destroy()
       const isMissing = error instanceof NotHere || (error as NodeJS.ErrnoException).code === 'ENOENT'

@@ -1,6 +1,5 @@
 /** Exchanges images and disks with other hypervisors, encrypted with a key that only they have. */
 
-import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import type { Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
@@ -42,7 +41,6 @@ export interface PeerTransferOptions extends ServedFiles {
 const SERVER_PURPOSE = 'files'
 /** Further fetches wait, so that the running ones end sooner. */
 const FETCHES_MAX = 4
-const TICKET_KEYS_BYTES = 48
 
 export class PeerTransfer {
   readonly #node: PeerTransferOptions
@@ -80,11 +78,7 @@ export class PeerTransfer {
 
   /** Derive the key of the server again, because the secret may have changed. */
   async refreshKey (): Promise<void> {
-    if (this.#server === null) return
-    const key = await this.keyFor(SERVER_PURPOSE).catch(() => null)
-    if (key === null || this.#key?.equals(key) === true) return
-    this.#key = key
-    this.#server?.setTicketKeys(randomBytes(TICKET_KEYS_BYTES)) // A resumed TLS session would need no key.
+    if (this.#server !== null) this.#key = await this.keyFor(SERVER_PURPOSE).catch(() => this.#key)
   }
 
   close (): void {
@@ -131,8 +125,14 @@ export class PeerTransfer {
     from: Pick<Source, 'host' | 'port'>, signal: AbortSignal, run: (client: FileClient) => Promise<void>
   ): Promise<void> {
     await this.#queue.add(async () => {
-      const client = new FileClient(from, await this.keyFor(SERVER_PURPOSE), signal)
-      try { await run(client) } finally { client.close() }
+      // The key is replaced when a node is removed, which is just when others fetch the images of its replicas.
+      for (;;) {
+        const key = await this.keyFor(SERVER_PURPOSE)
+        const client = new FileClient(from, key, signal)
+        try { return await run(client) } catch (error) {
+          if (signal.aborted || key.equals(await this.keyFor(SERVER_PURPOSE).catch(() => key))) throw error
+        } finally { client.close() }
+      }
     }, { signal })
   }
 

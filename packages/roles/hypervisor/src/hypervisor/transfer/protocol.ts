@@ -7,7 +7,7 @@
  */
 
 import { hkdfSync } from 'node:crypto'
-import type { TlsOptions } from 'node:tls'
+import type { TLSSocket, TlsOptions } from 'node:tls'
 import * as z from 'zod'
 
 /** Identifies the disks that the target of a move asks for. */
@@ -85,8 +85,8 @@ export const deriveKey = (secret: Uint8Array, purpose: string): Buffer =>
   Buffer.from(hkdfSync('sha256', secret, '', `hivemind hypervisor: ${purpose}`, KEY_BYTES))
 
 /** @param key - returns the current key; while it returns null, every connection is refused */
-export const serverOptions = (key: () => Buffer | null): TlsOptions => ({
-  ...SUITES, pskCallback: (_socket, identity) => identity === IDENTITY ? key() : null
+export const serverOptions = (key: (socket: TLSSocket) => Buffer | null): TlsOptions => ({
+  ...SUITES, pskCallback: (socket, identity) => identity === IDENTITY ? key(socket) : null
 })
 
 export const clientOptions = (psk: Buffer) => ({

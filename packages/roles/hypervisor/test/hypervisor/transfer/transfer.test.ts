@@ -7,8 +7,9 @@ import {
 } from 'node:fs'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { join } from 'node:path'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { PeerTransfer, type PeerTransferOptions } from '../../../src/hypervisor/transfer/peer-transfer.ts'
+import { fileMap, imagePath } from '../../../src/hypervisor/transfer/protocol.ts'
 import { restoreVm } from '../../../src/shared/vm.ts'
 
 const MIB = 1_048_576
@@ -160,4 +161,36 @@ t.test('an image is fetched from any node that has it, and checked', async t => 
   const deceived = transfer('B', { imageSources: () => [{ name: 'liar', host: HOST, port: liar.port }] })
   await t.rejects(deceived.fetchImage({ sha256: wrong, path: `${path}2`, signal }), /is not the file a/)
   t.notOk(existsSync(`${path}2`))
+})
+
+/** A server of its own, whose secret can be replaced. */
+async function rekeyable (t: Test) {
+  let value = 'secret'
+  const secret = async (): Promise<Buffer> => Buffer.from(value)
+  const server = transfer('A', { secret })
+  await server.serve(HOST, 0)
+  t.teardown(() => server.close())
+  const rekey = async (): Promise<void> => {
+    value = 'successor'
+    await server.refreshKey()
+  }
+  return { secret, rekey, address: { name: 'a', host: HOST, port: server.port } }
+}
+
+t.test('a replaced key gets nothing more, neither on its open connection nor on a new one', async t => {
+  const { address, rekey } = await rekeyable(t)
+  const client = await next.connectStandby(address, signal)
+  t.teardown(() => client.close())
+  const ask = async () => await client.json(`${imagePath(sha256)}?ranges`, fileMap)
+  t.equal((await ask()).size, imageData.length)
+  await rekey()
+  await t.rejects(ask(), /decrypt error|binder/)
+})
+
+t.test('a fetch that has begun with a replaced key goes on with the new one', async t => {
+  const { address, secret, rekey } = await rekeyable(t)
+  const fetching = transfer('B', { imageSources: () => [address], secret: async () => await secret().finally(rekey) })
+  const path = join(directory, 'next', 'rekeyed')
+  await fetching.fetchImage({ sha256, path, signal })
+  t.ok(readFileSync(path).equals(imageData))
 })
