@@ -1,7 +1,8 @@
 /** The asks that change a guest's disks on this node: `hivemind vm snapshot`, its relatives, and `vm discard`. */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Ask, defineAsk, notFound } from '@hivemind/role'
+import { isMarked } from '@hivemind/contracts'
+import { type Ask, type AskContext, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { withDefinition } from '../../shared/vm.ts'
 import type { Snapshot } from '../driver.ts'
@@ -26,10 +27,14 @@ const bytesOfDisks = ({ disks }: GuestPlace): number => readdirSync(disks, { wit
 
 /** The answer is a stream, because copying large disks takes minutes, and only a stream may be silent for so long. */
 async function * change (
-  find: () => SnapshotGuest, snapshot: string, { method, begun, done }: Change, dryRun: boolean
+  find: () => SnapshotGuest, snapshot: string, { method, begun, done }: Change,
+  { dryRun, caller }: Pick<AskContext<unknown>, 'dryRun' | 'caller'>
 ): AsyncGenerator<{ readonly message: string }, void, void> {
   const guest = find()
   const { id, name, storage } = guest.place.vm
+  // A snapshot may hold what an operator had put there before an admin closed the guest.
+  if (method !== 'create' && isMarked(guest.place.vm) && !caller.isAdmin)
+    throw new Error(`${name} is admin-only, so only an admin may ${method} its snapshots. Nothing was changed`)
   const found = (await guest.snapshots.list(guest.place)).find(one => one.name === snapshot)
   const exists = found !== undefined
   if (method === 'create' && exists)
@@ -62,8 +67,8 @@ async function * change (
 /** @param find - throws when the guest is not here, or moves */
 export function snapshotAsks (find: (vm: string) => SnapshotGuest): Readonly<Record<string, Ask>> {
   const changeAsk = (changeOf: (snapshot: string) => Change): Ask =>
-    defineAsk(z.strictObject({ vm: z.string(), snapshot }), ({ vm, snapshot }, { dryRun }) =>
-      change(() => find(vm), snapshot, changeOf(snapshot), dryRun), {
+    defineAsk(z.strictObject({ vm: z.string(), snapshot }), ({ vm, snapshot }, context) =>
+      change(() => find(vm), snapshot, changeOf(snapshot), context), {
       local: true, needs: 'operator', ownNode: true, dryRun: true, audit: ({ vm, snapshot }) => `${vm} ${snapshot}`
     })
   return {
