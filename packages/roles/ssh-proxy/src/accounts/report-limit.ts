@@ -8,6 +8,7 @@
 
 /** What a node may report at once, as time at the full rate. */
 const BURST_MS = 60_000
+const MONTH_MS = 31 * 86_400_000
 
 /** Megabits a second, unless the settings name others. */
 export const MEGABITS_MAX = 10_000
@@ -22,6 +23,9 @@ export class ReportLimit {
 
   /** Ids of the nodes whose latest report is held back. */
   get held (): ReadonlySet<string> { return this.#held }
+
+  /** What a node can move in a month. It may report a past month at once, as after an upgrade, so no rate applies. */
+  get monthBytesMax (): number { return this.#bytesPerMs * MONTH_MS }
 
   /**
    * Whether a report counts now, or is held back.

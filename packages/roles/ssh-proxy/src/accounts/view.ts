@@ -7,7 +7,7 @@ import {
 import * as z from 'zod'
 import { upgradeProblem } from '../compat.ts'
 import type { TargetSettings } from '../shared/access.ts'
-import { bytesInMonth, periodStarts, USAGE, usageFact } from '../shared/accounting.ts'
+import { bytesInMonth, periodStarts, previousMonth, USAGE, usageFact } from '../shared/accounting.ts'
 import { ownPeriodsOf } from '../shared/admission.ts'
 import { AllowanceQueue } from '../shared/allowances.ts'
 import { bytesIn, type DailyBytes, type OwnPeriods, type Period } from '../shared/quota.ts'
@@ -173,9 +173,13 @@ class UsageTable implements LiveUsage {
       Object.fromEntries(saved.flatMap(({ users }) => [...users].map(([name, usage]) => [usageFact(name), usage])))
     const savedAt = saved.length === 0 ? null : Math.min(...saved.map(({ at }) => at))
     const now = steadyNow()
-    if (!this.#limit.admits(origin, growthOf(before, row.facts, now, this.#periods), savedAt, now)) return
+    const changed = Object.entries(row.facts).filter(([name, fact]) => fact !== before[name])
+    const month = previousMonth(now)
+    const isPossible = changed.every(([, fact]) => bytesInMonth(month, daysIn(fact)) <= this.#limit.monthBytesMax)
+    const growth = isPossible ? growthOf(before, row.facts, now, this.#periods) : Infinity
+    if (!this.#limit.admits(origin, growth, savedAt, now)) return
     this.#last.set(origin, row)
-    for (const [name, fact] of Object.entries(row.facts)) if (fact !== before[name]) this.#reported.add(name)
+    for (const [name] of changed) this.#reported.add(name)
   }
 
   readonly takeReported = (): readonly User[] => {
@@ -293,13 +297,14 @@ class UsageTable implements LiveUsage {
   }
 }
 
+const daysIn = (fact: unknown): DailyBytes => userBytes.safeParse(fact).data?.days ?? {}
+
 /** The bytes that a report adds to an earlier one, on the days that a quota can still ask for. */
 function growthOf (before: FeedRow['facts'], facts: FeedRow['facts'], now: number, periods: OwnPeriods): number {
   const byFact = new Map([...periods].map(([user, period]) => [usageFact(user), period]))
   const bytesOf = (name: string, fact: unknown): number => {
     const [first = ''] = periodStarts(now, byFact.get(name))
-    return Object.entries(userBytes.safeParse(fact).data?.days ?? {})
-      .reduce((sum, [day, bytes]) => day >= first ? sum + bytes : sum, 0)
+    return Object.entries(daysIn(fact)).reduce((sum, [day, bytes]) => day >= first ? sum + bytes : sum, 0)
   }
   // Facts that have not changed are the same objects as before.
   return Object.entries(facts).filter(([name, fact]) => fact !== before[name])

@@ -120,3 +120,12 @@ t.test('a proxy with too many users for single days publishes the previous month
     publishedUsage(users, Date.parse('2030-02-01'), bytesMax)['ada']?.days
   t.same([daysWithin(80), daysWithin(60)], [{ '2030-01-01': 3, '2030-02-01': 4 }, { '2030-02-01': 4 }])
 })
+
+t.test('a report counts at once with a whole previous month, unless no proxy can move that much', async t => {
+  const site = new Site(t)
+  for (const [id, bytes] of [['a', 1e15], ['b', 1e16]] as const)
+    site.proxies.set(id, countUsage(EMPTY_LEDGER, [{ id, user: 'ada', bytes }], Date.parse('2030-01-20')))
+  await site.on('02-10')
+  t.equal(await site.bytes('2030-01'), 1e15)
+  t.same((await site.holder.problems()).map(({ type, object }) => [type, object]), [['false-report', 'node/b']])
+})
