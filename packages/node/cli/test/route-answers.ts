@@ -55,7 +55,7 @@ const ledgerRow = {
   task: 'T1', target: 'b', state: 'failed', reachable: true, attempt: 2, tries: 2, by: 'b', fence: 7, result: null,
   problem: 'it leaks', beganAt: TIME, at: TIME
 }
-const job = {
+export const job = {
   name: 'nightly', schedule: '30 2 * * *', zone: 'UTC', catchUp: 'last', overlaps: false, jitterMs: 300_000,
   task: {
     role: 'pages', action: 'fill', input: {}, members: [], any: true, queue: '', holds: false, triesMax: 1

@@ -55,8 +55,12 @@ async function coreLeftovers (client: Client, { actor, wrote }: RevokedActor): P
   const found: Leftover[] = []
   for (const [kind, command] of Object.entries(REMOVALS)) {
     const { items } = await client.call('resource-list', { query: { kind } })
-    for (const { name } of await wrote(items, ({ createdIndex }) => createdIndex))
-      found.push({ what: `the ${kind} ${name}`, command: `hivemind ${command} ${name}` })
+    const created = await wrote(items, ({ createdIndex }) => createdIndex)
+    const others = items.filter(one => one.changedIndex !== one.createdIndex && !created.includes(one))
+    for (const one of [...created, ...await wrote(others, ({ changedIndex }) => changedIndex)]) {
+      const what = `the ${kind} ${one.name}${created.includes(one) ? '' : ', unless you undo what it has changed there'}`
+      found.push({ what, command: `hivemind ${command} ${one.name}` })
+    }
   }
   const joinTokens = (await client.call('join-token-list')).items.filter(({ status }) => status === 'usable')
   for (const { id } of await wrote(joinTokens, ({ createdIndex }) => createdIndex))
