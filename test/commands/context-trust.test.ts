@@ -3,19 +3,31 @@
  * of which one is replaced by a server that counts connections.
  */
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { contextNamed, keepVoters } from '@hivemind/command'
 import t from 'tap'
+import { runSystem } from '../support/cleanup.ts'
 import { expectOk, Fleet, run } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-const env = { HOME: join(fleet.directory, 'laptop') }
+const REQUEST = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -subj'.split(' ')
+const [authority, signed] = [join(fleet.directory, 'authority.pem'), join(fleet.directory, 'signed.pem')]
+writeFileSync(authority, runSystem('openssl', ...REQUEST, '/CN=authority'))
+const NAME = ['-addext', 'subjectAltName=DNS:localhost']
+writeFileSync(signed, runSystem('openssl', ...REQUEST, '/CN=api', ...NAME, '-CA', authority))
+const env = { HOME: join(fleet.directory, 'laptop'), NODE_EXTRA_CA_CERTS: authority }
 const laptop = async (line: string) => await run(line.split(' '), undefined, { env })
 const on = async (name: string, line: string) => expectOk(await fleet.run(name, line.split(' '))).stdout
 const ports = { a: await freePort(), c: await freePort() }
+
+async function add (context: string, node: string): Promise<void> {
+  const { link } = JSON.parse(await on(node, `person add ${context} --admin -o json`)).item
+  expectOk(await laptop(`context add ${context} ${link}`))
+}
 
 async function learn (context: string): Promise<void> {
   keepVoters(env, contextNamed(env, context), { learnedAt: 0 })
@@ -38,10 +50,9 @@ async function connectionsOf (line: string, context: string): Promise<number> {
 t.test('a voter that is only down is still tried', async t => {
   await fleet.voters(3)
   for (const [name, port] of Object.entries(ports)) await on(name, `agent https on --listen 127.0.0.1:${port}`)
-  for (const [context, node] of [['other', 'a'], ['own', 'c'], ['late', 'c']] as const) {
-    const { link } = JSON.parse(await on(node, `person add ${context} --admin -o json`)).item
-    expectOk(await laptop(`context add ${context} ${link}`))
-  }
+  for (const [context, node] of [['other', 'a'], ['own', 'c'], ['late', 'c']] as const) await add(context, node)
+  await on('c', `agent https on --certificate ${signed} --key ${signed}`)
+  await add('named', 'c')
   await fleet.kill('c')
   await fleet.leader()
   await learn('own')
@@ -56,6 +67,11 @@ t.test('a voter that is shut out is not tried, even at the address of the contex
   }
   t.equal(await connectionsOf('agent https', 'own'), 0)
   t.match((await laptop('agent https --context own')).stderr, /HIVE_API_UNTRUSTED/)
+})
+
+t.test('the same holds for a context that knows the voter by the name in the certificate of a CA', async t => {
+  await learn('named')
+  t.equal(await connectionsOf('agent https', 'named'), 0)
 })
 
 t.test('an approval brings the voter back', async t => {

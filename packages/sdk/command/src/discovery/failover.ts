@@ -32,6 +32,8 @@ interface Candidate { readonly gateway: Gateway, readonly client: Client }
 interface Answer extends Candidate {
   /** Whether it accepts the token, votes, and has a leader. */
   readonly isWorking: boolean
+  /** The name of its node, if it accepts the token. */
+  readonly node?: string
 }
 
 /** @throws {HivemindError} the error of the first address, if no agent answers */
@@ -46,9 +48,10 @@ export async function chooseGateway (context: NamedContext, search: Search): Pro
   const candidates = gateways.map(gateway =>
     ({ gateway, client: connect({ ...gateway, ...proxyOption(gateway.addr, context, env), token, deadlineMs }) }))
   try {
-    const { gateway, client, isWorking } = await bestAnswer(candidates, signal)
+    const answer = await bestAnswer(candidates, signal)
+    const { gateway, isWorking } = answer
     if (isWorking && (isDue || gateway.addr !== first.addr))
-      remember(env, context, { lastAddr: gateway.addr, ...await learnVoters(client, context, known) })
+      remember(env, context, { lastAddr: gateway.addr, ...await learnVoters(answer, context, known) })
     return gateway
   } finally {
     for (const { client } of candidates) client.close()
@@ -90,7 +93,7 @@ async function bestAnswer (candidates: readonly Candidate[], signal: AbortSignal
 async function probe (candidate: Candidate, signal: AbortSignal | undefined): Promise<Answer> {
   try {
     const { item, meta } = await candidate.client.call('access-show', {}, { ...signal && { signal } })
-    return { ...candidate, isWorking: item.votes && meta.leader !== null && !meta.degraded }
+    return { ...candidate, node: item.node, isWorking: item.votes && meta.leader !== null && !meta.degraded }
   } catch (error) {
     // Only the errors of a connection have a cause. An agent that refuses this call may still accept a login.
     if (error instanceof HivemindError && error.cause === undefined) return { ...candidate, isWorking: false }
@@ -98,11 +101,14 @@ async function probe (candidate: Candidate, signal: AbortSignal | undefined): Pr
   }
 }
 
-async function learnVoters (client: Client, context: Gateway, known: KnownVoters): Promise<Partial<KnownVoters>> {
+async function learnVoters (answer: Answer, context: Gateway, known: KnownVoters): Promise<Partial<KnownVoters>> {
+  const { client, gateway, node } = answer
   try {
     const { items } = await client.call('https-list', {}, { deadlineMs: LEARN_MS })
     const voters = updatedVoters(known.voters, items)
-    const { id } = [...voters, ...known.voters].find(one => leadsTo(context, one)) ?? known.own ?? {}
+    // Voters report addresses and their own certificates, so only an answer tells which one has a name of a CA.
+    const answering = gateway.addr === context.addr ? items.find(({ name }) => name === node) : undefined
+    const { id } = answering ?? [...voters, ...known.voters].find(one => leadsTo(context, one)) ?? known.own ?? {}
     if (id === undefined) return { voters, learnedAt: Date.now() }
     const isExcluded = !voters.some(one => one.id === id) && !await isAdmitted(client, id)
     return { voters, learnedAt: Date.now(), own: { id, isExcluded } }
