@@ -6,7 +6,7 @@ import { copyPackage, ROOT } from './assemble.ts'
 import { readManifest } from './dependencies.ts'
 
 /** Of installed packages. A checkout brings its own Node, so its packages require none: npm would warn about each. */
-const ENGINES = { node: '>=24.5' } // Earlier ones would ignore an HTTP proxy.
+const ENGINES = { node: '^24.17 || >=26.3.1' } // Others ignore an HTTP proxy, or put its password into errors.
 
 /** @returns path of the tarball */
 function pack (folder: string, release: string): string {

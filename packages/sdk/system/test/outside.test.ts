@@ -90,3 +90,10 @@ t.test('a request ends with its signal while the proxy is silent', async t => {
   stop.abort(new Error('the deadline'))
   await t.rejects(request, /the deadline/)
 })
+
+t.test('the URL of a proxy is refused if its password would be read as a path', async t => {
+  for (const sign of '/?#') {
+    const env = { HIVEMIND_PROXY: `http://ann:12${sign}secret@proxy.invalid:3128` }
+    t.throws(() => proxyFor(new URL('https://registry.invalid'), env), /^the URL of the proxy is invalid(?!.*secret)/)
+  }
+})

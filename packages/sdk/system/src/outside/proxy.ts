@@ -31,7 +31,9 @@ export function proxyVariables (env: Environment = process.env): Environment {
 /** The URL may contain a password, so the error does not quote it. */
 function parseProxy (text: string): string {
   const url = URL.parse(text.includes('://') ? text : `http://${text}`)
-  if (url?.protocol === 'http:' || url?.protocol === 'https:') return url.href
+  // An unescaped `/`, `?` or `#` moves a password behind the host, where the errors of Node would show it.
+  const isHttp = url?.protocol === 'http:' || url?.protocol === 'https:'
+  if (isHttp && url.pathname + url.search + url.hash === '/') return url.href
   throw new Error('the URL of the proxy is invalid; expected one like HIVEMIND_PROXY=http://USER:PASSWORD@HOST:PORT')
 }
 
