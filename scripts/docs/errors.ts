@@ -1,5 +1,6 @@
 /** Makes docs/errors.md from the errors.ts of each package, and checks error codes. */
 import type { ErrorDefinition } from '@hivemind/base'
+import { page, table } from './markdown.ts'
 import { linkProblems } from './page-checks.ts'
 
 /** The table in a package's `src/errors.ts`. */
@@ -12,34 +13,29 @@ const INTRODUCTION = `# Errors
 
 <!-- Made by \`npm run docs -- --fix\` from packages/*/*/src/errors.ts; edit there. -->
 
-Each error has a stable code, a message with what was found and expected, and a hint what to do next. The last line of
-each section says:
+Each error has a stable code, a message with what was found and expected, and a hint what to do next. The last columns
+say:
 
-- the exit code of a command, and the HTTP status of an API response
-- whether anything was changed: \`no\`, or \`unknown\` if the outcome could not be determined
-- whether the same request can succeed later without any other change`
+- **exit** and **HTTP**: the exit code of a command, and the status of an API response
+- **changed**: whether anything was changed: \`no\`, or \`unknown\` if the outcome could not be determined
+- **retry**: whether the same request can succeed later without any other change`
 
-/** The whole page. Each code is a heading, because error messages link to \`docs/errors.md#hive_some_code\`. */
+/** The whole page. Each row has an anchor, because error messages link to `docs/errors.md#hive_some_code`. */
 export function errorsPage (tables: readonly ErrorTable[]): string {
-  const sections = [...tables].sort((one, other) => one.packageName < other.packageName ? -1 : 1).map(table => {
-    const codes = Object.entries(table.errors).sort(([one], [other]) => one < other ? -1 : 1)
-    return [`## ${table.packageName}`, ...codes.map(([code, definition]) => codeSection(code, definition))].join('\n\n')
-  })
-  return `${[INTRODUCTION, ...sections].join('\n\n')}\n`
+  const rows = tables.flatMap(({ errors }) => Object.entries(errors)).sort(([one], [other]) => one < other ? -1 : 1)
+    .map(([code, { about, hint, exit, status, changed, retry }]) =>
+      [`<a id="${code.toLowerCase()}"></a>${code}`, `${about} ${hint}`, `${exit}`, `${status}`, changed, retry])
+  return page(INTRODUCTION, table(['code', 'meaning and remedy', 'exit', 'HTTP', 'changed', 'retry'], rows))
 }
 
-const codeSection = (code: string, { about, hint, exit, status, changed, retry }: ErrorDefinition): string => [
-  `### ${code}`, `${about} ${hint}`, `Exit code ${exit} · HTTP ${status} · changed: ${changed} · retry: ${retry}`
-].join('\n\n')
-
-/** Codes without a section in the page, and codes that two packages define. */
-export function errorsProblems (tables: readonly ErrorTable[], page: string): string[] {
+/** Codes without a row in the page, and codes that two packages define. */
+export function errorsProblems (tables: readonly ErrorTable[], text: string): string[] {
   const owners = new Map<string, string[]>()
   for (const { packageName, errors } of tables) {
     for (const code of Object.keys(errors)) owners.set(code, [...owners.get(code) ?? [], packageName])
   }
   const pages = new Map([
-    ['docs/errors.md', page],
+    ['docs/errors.md', text],
     ['an error message', [...owners.keys()].map(code => `[${code}](docs/errors.md#${code.toLowerCase()})`).join('\n')]
   ])
   const shared = [...owners].filter(([, packages]) => packages.length > 1)

@@ -20,7 +20,7 @@ export function linkProblems (pages: Pages, exists: (path: string) => boolean): 
     const target = file === '' ? path : posix.join(posix.dirname(path), file)
     if (target.startsWith('..') || !exists(target)) return [`${path} links to ${link}, but ${target} does not exist`]
     const page = pages.get(target)
-    if (anchor === undefined || page === undefined || headingsOf(page).includes(anchor)) return []
+    if (anchor === undefined || page === undefined || anchorsOf(page).includes(anchor)) return []
     return [`${path} links to ${link}, but ${target} has no such heading`]
   }))
 }
@@ -30,6 +30,10 @@ const withoutCode = (text: string): string => withoutFences(text).replace(/`[^`\
 
 const linksOf = (text: string): string[] =>
   [...withoutCode(text).matchAll(/\]\(([^)\s]+)\)/g)].map(match => match[1] ?? '')
+
+/** A row of a table has no heading, so it gets its anchor from HTML. */
+const anchorsOf = (text: string): string[] =>
+  [...headingsOf(text), ...withoutFences(text).match(/(?<=<a id=")[^"]+/g) ?? []]
 
 /** Anchors of a page's headings, as GitHub makes them: a repeated heading gets a number. */
 function headingsOf (text: string): string[] {

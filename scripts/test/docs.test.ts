@@ -12,9 +12,9 @@ const tables: readonly ErrorTable[] = [
 ]
 const page = errorsPage(tables)
 
-t.test('every code has a section that error messages can link to', async t => {
+t.test('every code has a row that error messages can link to', async t => {
   t.same(errorsProblems(tables, page), [])
-  t.same(errorsProblems(tables, page.replace('### HIVE_WAL_FULL', '')), [
+  t.same(errorsProblems(tables, page.replace('<a id="hive_wal_full"></a>', '')), [
     'an error message links to docs/errors.md#hive_wal_full, but docs/errors.md has no such heading'
   ])
 })

@@ -8,19 +8,26 @@ import { EXIT_CODES, roleNote } from './help.ts'
 
 /** The whole page: an index by noun, then a section for each noun. */
 export async function cliPage (): Promise<string> {
-  const sections = Map.groupBy((await loadAll()).filter(isListed), ({ name }) => nounOf(name))
+  const commands = (await loadAll()).filter(isListed)
+  const sections = Map.groupBy(commands, ({ name }) => nounOf(name))
+  const shared = sharedOptions(commands)
   return `${[
-    '# Command line',
+    '# Command line (CLI)',
     '<!-- Made by `npm run docs -- --fix` from packages/node/cli/src/commands and the roles; edit there. -->',
     INTRODUCTION,
     `## Commands\n\n${table('noun | commands | purpose', [...sections].map(([noun, members]) => [
       `[${noun}](#${noun})`, members.map(({ name }) => linkTo(name, noun)).join(', '), aboutOf(noun, members)
     ]))}`,
     inputSection(),
-    `## Global options\n\n${optionTable(globalOptions)}`,
+    `## Global options\n\n${optionItems(globalOptions).join('\n')}`,
+    '## Shared options',
+    'Many commands have these options. The section of such a command only names them, after its syntax.',
+    shared.join('\n'),
     `## Exit codes\n\n${table('code | meaning', Object.entries(EXIT_CODES))}`,
-    ...[...sections].flatMap(([noun, members]) =>
-      [`## ${noun}\n\n${aboutOf(noun, members)}`, ...members.map(commandSection)]),
+    ...[...sections].flatMap(([noun, members]) => [
+      `## ${noun}`, aboutOf(noun, members), ...requirements(noun, members),
+      ...members.map(command => commandSection(command, shared))
+    ]),
     liteSection()
   ].join('\n\n')}\n`
 }
@@ -94,32 +101,58 @@ const table = (titles: string, rows: ReadonlyArray<readonly string[]>): string =
   ...rows.map(row => `| ${row.map(cell).join(' | ')} |`)
 ].join('\n')
 
-/** `[list](#hivemind-node-list)` for `node list`. */
-const linkTo = (name: string, noun: string): string =>
-  `[${name.startsWith(`${noun} `) ? name.slice(noun.length + 1) : name}](#hivemind-${name.replace(' ', '-')})`
+const verbOf = (name: string, noun: string): string => name.startsWith(`${noun} `) ? name.slice(noun.length + 1) : name
 
-function optionTable (options: OptionTable): string {
-  const rows = Object.entries(options).map(([name, row]) => {
-    const short = row.short === undefined ? '' : `\`-${row.short}\` `
-    const value = row.kind === 'flag' ? '' : ` ${row.value ?? 'VALUE'}`
-    const byDefault = row.default === undefined ? '' : `\`${row.default}\``
-    return [`${short}\`--${name}${value}\``, byDefault, markCode(aboutOption(row))]
-  })
-  return table('option | default | description', rows)
+/** `[list](#hivemind-node-list)` for `node list`. */
+const linkTo = (name: string, noun: string): string => `[${verbOf(name, noun)}](#hivemind-${name.replace(' ', '-')})`
+
+type Option = readonly [name: string, row: OptionTable[string]]
+
+function optionItem ([name, row]: Option): string {
+  const short = row.short === undefined ? '' : `\`-${row.short}\` `
+  const value = row.kind === 'flag' ? '' : ` ${row.value ?? 'VALUE'}`
+  const byDefault = row.default === undefined ? '' : ` (default \`${row.default}\`)`
+  return `- ${short}\`--${name}${value}\`${byDefault}: ${markCode(aboutOption(row))}`
 }
 
-function commandSection (command: AnyCommand): string {
+const optionItems = (options: OptionTable): string[] => Object.entries(options).map(optionItem)
+
+const SHARING_COMMANDS_MIN = 5
+
+/** The items that many commands have word for word. Each name gets only its commonest item, so it is unambiguous. */
+function sharedOptions (commands: readonly AnyCommand[]): string[] {
+  const byName = Map.groupBy(commands.flatMap(({ options }) => Object.entries(options)), ([name]) => name)
+  return [...byName.values()].flatMap(options => [...Map.groupBy(options, optionItem)]
+    .filter(([, uses]) => uses.length >= SHARING_COMMANDS_MIN)
+    .sort(([, one], [, other]) => other.length - one.length)
+    .slice(0, 1).map(([item]) => item)).sort()
+}
+
+/** A table of the roles and permissions that the commands of a noun need, if they need any. */
+function requirements (noun: string, members: readonly AnyCommand[]): string[] {
+  const notes = [...new Set(members.flatMap(roleNote))].sort()
+  const rows = notes.map(note => {
+    const verbs = members.filter(command => roleNote(command).includes(note)).map(({ name }) => verbOf(name, noun))
+    const subject = verbs.length === members.length ? 'each' : verbs.map(verb => `\`${verb}\``).join(', ')
+    return [subject, note.replace(/hivemind .*/, '`$&`.')]
+  })
+  return rows.length === 0 ? [] : [table('command | requirement', rows)]
+}
+
+function commandSection (command: AnyCommand, shared: readonly string[]): string {
+  const sharedNames = Object.entries(command.options).filter(option => shared.includes(optionItem(option)))
+    .map(([name]) => `\`--${name}\``).join(', ')
+  const items = [
+    ...command.operands.map(({ name, about }) => `- \`${name}\`: ${markCode(about)}`),
+    ...optionItems(command.options).filter(item => !shared.includes(item))
+  ]
   return [
     `### hivemind ${command.name}`,
     command.about,
-    `\`${usageOf(command)}\``,
+    `\`${usageOf(command)}\`${sharedNames === '' ? '' : ` ([shared](#shared-options): ${sharedNames})`}`,
     ...(command.details === undefined ? [] : [markCode(command.details)]),
-    ...roleNote(command).map(note => note.replace(/hivemind .*/, '`$&`.')),
-    ...(command.operands.length === 0
-      ? []
-      : [command.operands.map(({ name, about }) => `- \`${name}\`: ${markCode(about)}`).join('\n')]),
-    ...(Object.keys(command.options).length === 0 ? [] : [optionTable(command.options)]),
-    `Examples:\n\n\`\`\`sh\n${command.examples.join('\n')}\n\`\`\``
+    ...(items.length === 0 ? [] : [items.join('\n')]),
+    `\`\`\`sh\n${command.examples.join('\n')}\n\`\`\``
   ].join('\n\n')
 }
 
@@ -128,7 +161,7 @@ const liteSection = (): string => [
   'Fast, read-only access for everyone and for monitoring. It cannot change anything, works without a quorum, and ' +
     'prints the age of its data.',
   table('command | purpose', Object.entries(LITE_COMMANDS)),
-  optionTable(liteOptions),
+  optionItems(liteOptions).join('\n'),
   '`health` exits like a monitoring plugin: 0 ok, 1 warning, 2 critical, 3 unknown. The other commands use the exit ' +
     'codes above.'
 ].join('\n\n')
