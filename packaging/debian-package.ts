@@ -3,15 +3,15 @@
  * pages.
  */
 import { hash } from 'node:crypto'
-import { globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { completionScript, loadAll } from '@hivemind/cli'
-import { installedRedirects } from '../scripts/docs/redirects.ts'
 import { ROOT } from './assemble.ts'
 import { debianArchive, type Entry, type Tree } from './debian-archive.ts'
 import { readManifest } from './dependencies.ts'
 import { hivemindLitePage, hivemindPage } from './man-pages.ts'
+import { installedManual } from './manual.ts'
 import { type Architecture, CPUS, readNode } from './native-code.ts'
 
 const DEPENDS = [
@@ -88,9 +88,7 @@ async function addManuals (version: string, write: Write): Promise<void> {
   // zsh runs the file at the first completion, which defines the function and then has to answer as well.
   const zsh = `#compdef hivemind\n${completionScript('zsh', commands)}_bash_complete -F _hivemind\n`
   write('usr/share/zsh/vendor-completions/_hivemind', zsh)
-  const manual = globSync('docs/**/*.{md,png}', { cwd: ROOT })
-  for (const name of ['README.md', 'CHANGELOG.md', ...manual]) write(`${DOC}/${name}`, readFileSync(join(ROOT, name)))
-  for (const [name, text] of installedRedirects(manual)) write(`${DOC}/${name}`, text)
+  for (const [path, content] of installedManual(ROOT)) write(`${DOC}/${path}`, content)
 }
 
 const gzip = (text: string): Buffer => gzipSync(text, { level: 9 })

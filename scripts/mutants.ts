@@ -1,5 +1,5 @@
 /**
- * `npm run mutants`: plants one bug at a time and reports which kind of test finds it (docs/internals/mutants.md).
+ * `npm run mutants`: plants one bug at a time and reports which kind of test finds it (scripts/mutants/README.md).
  *
  * Runs tests in temporary copies of the repository; changes the checkout only with --write.
  */

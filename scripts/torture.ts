@@ -1,6 +1,6 @@
 /**
  * `npm run torture`: injects faults into a real cluster for a long time and checks it after each of them
- * (docs/internals/torture.md).
+ * (scripts/torture/README.md).
  *
  * Starts agents in a temporary directory; as root also creates file systems and network namespaces, and removes them.
  */

@@ -1,5 +1,5 @@
 /**
- * A provider of your own for the role `fleet`, here for an API with `/servers`. See docs/reference/providers.md.
+ * A provider of your own for the role `fleet`, here for an API with `/servers`. See docs/how-to/machine-pools.md.
  *
  *   hivemind secret set fleet-provider-acme --roles fleet
  *   hivemind role update fleet --set providers.acme.module=/etc/hivemind/acme.ts \

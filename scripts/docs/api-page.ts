@@ -40,7 +40,7 @@ Send bodies as \`application/json\`, up to ${API_LIMITS.bodyBytesMax / 2 ** 20} 
 ${API_LIMITS.bodyValuesMax.toLocaleString('en')} JSON values. Each object, list and scalar counts as one value.
 An append to the log may have ${API_LIMITS.appendValuesMax.toLocaleString('en')}.
 A larger request gets \`HIVE_API_TOO_LARGE\`, and a token that exceeds its
-[budget of pending calls](shares.md) gets \`HIVE_BUSY\`.
+[budget of pending calls](security.md#work-in-progress-and-rates) gets \`HIVE_BUSY\`.
 
 A JSON response has \`apiVersion\`,
 \`kind\`, the result in \`item\` or \`items\`, and \`meta\`. \`meta.stale\` is true if the agent has had no recent
@@ -78,7 +78,8 @@ ${API_TIMES.heartbeatMs / 1_000} seconds. In \`/v1/log/follow\` the ID of an eve
 client can reconnect with \`Last-Event-ID\` and miss nothing. If the node has dropped those entries meanwhile, the
 answer is \`HIVE_LOG_COMPACTED\`; ask a node that keeps more, or read the present state and follow from there.
 
-\`GET /v1/tunnel\` is the WebSocket of a [tunnel](../internals/tunnels.md). It has the permission of the ask that it
+\`GET /v1/tunnel\` is the WebSocket of a [tunnel](../../packages/sdk/system/src/tunnel/README.md).
+It has the permission of the ask that it
 carries, and is closed to web pages.
 
 A program that makes many calls can upgrade a connection with \`GET /v1/calls\` and \`Upgrade: hivemind-calls\`. It then

@@ -14,7 +14,7 @@ import { readRepository } from '../tidy/repository.ts'
 import { isTest, type Source } from '../tidy/source.ts'
 import { workspaceAt } from '../workspaces.ts'
 import { apiPage } from './api-page.ts'
-import { dockerPage } from './docker-page.ts'
+import { COMPOSE_PAGE, withDockerDifferences } from './docker-page.ts'
 import { type ErrorTable, errorsPage } from './errors.ts'
 import { metricsPage } from './metrics-page.ts'
 import type { Pages } from './page-checks.ts'
@@ -77,7 +77,7 @@ export async function generatedPages (
     ['docs/reference/kinds.md', { type: 'page', text: kindsPage(roles) }],
     ['docs/reference/metrics.md', { type: 'page', text: await metricsPage() }],
     ['docs/reference/api.md', { type: 'page', text: apiPage() }],
-    ['docs/reference/docker-differences.md', { type: 'page', text: dockerPage() }],
+    [COMPOSE_PAGE, { type: 'page', text: withDockerDifferences(pages.get(COMPOSE_PAGE) ?? '') }],
     [PAGE, { type: 'page', text: updatePage(pages.get(PAGE) ?? '', MUTANTS, []) }]
   ])
   for (const [path, text] of printedRedirects([...pages.keys()])) made.set(path, { type: 'page', text })

@@ -14,10 +14,7 @@ export type Pages = ReadonlyMap<string, string>
  * @param exists - whether the repository has a file or folder of that path
  */
 export function linkProblems (pages: Pages, exists: (path: string) => boolean): string[] {
-  return [...pages].flatMap(([path, text]) => linksOf(text).flatMap(link => {
-    if (/^[a-z]+:/.test(link)) return []
-    const [file = '', anchor] = link.split('#')
-    const target = file === '' ? path : posix.join(posix.dirname(path), file)
+  return [...pages].flatMap(([path, text]) => localLinks(path, text).flatMap(({ link, target, anchor }) => {
     if (target.startsWith('..') || !exists(target)) return [`${path} links to ${link}, but ${target} does not exist`]
     const page = pages.get(target)
     if (anchor === undefined || page === undefined || anchorsOf(page).includes(anchor)) return []
@@ -30,6 +27,21 @@ const withoutCode = (text: string): string => withoutFences(text).replace(/`[^`\
 
 const linksOf = (text: string): string[] =>
   [...withoutCode(text).matchAll(/\]\(([^)\s]+)\)/g)].map(match => match[1] ?? '')
+
+interface Link {
+  /** As it is written. */
+  readonly link: string
+  /** The path from the root. */
+  readonly target: string
+  readonly anchor: string | undefined
+}
+
+/** The links of a page, without those that are URLs. */
+export const localLinks = (path: string, text: string): Link[] =>
+  linksOf(text).filter(link => !/^[a-z]+:/.test(link)).map(link => {
+    const [file = '', anchor] = link.split('#')
+    return { link, target: file === '' ? path : posix.join(posix.dirname(path), file), anchor }
+  })
 
 /** A row of a table has no heading, so it gets its anchor from HTML. */
 const anchorsOf = (text: string): string[] =>

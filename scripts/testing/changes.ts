@@ -15,7 +15,7 @@ const REACHES_ALL = /^(package(-lock)?\.json|tsconfig.*\.json|scripts\/(bundle\.
 /** Files that tests find without naming each one, and those tests. */
 const READERS: ReadonlyArray<readonly [changed: RegExp, tests: RegExp]> = [
   [/./, /^scripts\/test\/(repository|mutants)\.test\.ts$/],
-  [/^(docs\/|README\.md$|packages\/[^/]+\/[^/]+\/README\.md$)/, /^(test\/manual|scripts\/test)\//],
+  [/^docs\/|(^|\/)README\.md$/, /^(test\/manual|scripts\/test)\//],
   [/^(bin|packaging)\//, /^test\/(installation|upgrade)\/|\/node-reboot\./],
   [/^(examples|scripts)\//, /^scripts\/test\//],
   // The command line loads the client of a role even where that role is not enabled.

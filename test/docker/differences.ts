@@ -1,8 +1,8 @@
-/** The accepted differences from Docker. `npm run fix` writes docs/reference/docker-differences.md from this list. */
+/** The accepted differences from Docker. `npm run fix` writes this list into docs/reference/compose.md. */
 import { readFileSync } from 'node:fs'
 import type { Observations } from './observations.ts'
 
-/** The texts are Markdown, with links from the folder `docs`. */
+/** The texts are Markdown, with links from that page. */
 export interface Difference {
   readonly what: string
   readonly why: string
@@ -13,16 +13,16 @@ export interface Difference {
 export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'In an update, new replicas start before the old ones stop.',
-    why: `That way no request is lost, and a broken release is [rolled back](../concepts/rollouts.md#going-back).
+    why: `That way no request is lost, and a broken release is [rolled back](../how-to/releases.md#automatic-rollback).
       A service that
       writes to a volume stops first, as under Docker, unless the volume is
-      [concurrent](../concepts/rollouts.md#services-with-volumes).`,
+      [concurrent](../how-to/releases.md#services-with-volumes).`,
     observed: { 'update: order without a volume': 'built starts, built starts, built stops' }
   },
   {
     what: 'An update deletes the data in the `VOLUME` of an image, unless the image is a well-known data store.',
     why: `A volume ties its service to one node, and makes it stop for each update. The plan names such data. To keep
-      it, list the path under [\`volumes\`](compose.md#mounts).`,
+      it, list the path under [\`volumes\`](#mounts).`,
     observed: { 'update: keeps the VOLUME of any image': 'no' }
   },
   {
@@ -33,7 +33,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'An unchanged file does not run its jobs again.',
     why: `Applying the same file changes nothing, so a script can safely repeat the command. A
-      [job](../concepts/rollouts.md#migrations) runs when it or a service that depends on it has changed.`,
+      [job](../how-to/releases.md#database-migrations) runs when it or a service that depends on it has changed.`,
     observed: { 'update: an unchanged file runs a job again': 'no' }
   },
   {
@@ -60,7 +60,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     what: 'What a service writes to a mounted folder of the project does not reach the project.',
-    why: 'The project is on your machine, so each replica gets a [copy](compose.md#mounts). Keep data in a volume.',
+    why: 'The project is on your machine, so each replica gets a [copy](#mounts). Keep data in a volume.',
     observed: { 'mounts: a write reaches the project': 'no' }
   },
   {
@@ -72,7 +72,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'A port on 127.0.0.1 is not published.',
     why: `A cluster has no single machine that this address could mean. Services reach each other's
-      [ports](compose.md#ports) anyway.`,
+      [ports](#ports) anyway.`,
     observed: { 'ports: on 127.0.0.1': 'closed' }
   },
   {
@@ -84,26 +84,26 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'A passing health check does not count while an entry point runs a temporary server.',
     why: 'A migration would otherwise start before its database ' +
-      '[accepts connections](applications.md#when-a-replica-becomes-healthy).'
+      '[accepts connections](#health-checks).'
   },
   {
-    what: '[Addresses change](../concepts/rollouts.md#steps) with each update.',
+    what: '[Addresses change](../how-to/releases.md#how-a-zero-downtime-rollout-works) with each update.',
     why: 'Old and new replicas run at the same time. Docker promises no address either, but often reuses one.'
   },
   {
-    what: 'Short names of other machines [do not resolve](guests.md#the-resolver-of-a-replica).',
+    what: 'Short names of other machines [do not resolve](../how-to/guest-networks.md#the-resolver-of-a-replica).',
     why: 'The name of a service that is down should not lead to another machine. Write the whole name.'
   },
   {
-    what: 'Published ports admit only private networks, unless the service is [`public`](compose.md#x-hivemind).',
+    what: 'Published ports admit only private networks, unless the service is [`public`](#x-hivemind).',
     why: 'A file that was written for a laptop should not open its database to the internet.'
   },
   {
-    what: 'Networks have a [smaller MTU](guests.md#networks) than their node.',
+    what: 'Networks have a [smaller MTU](../how-to/guest-networks.md#encryption) than their node.',
     why: 'Their packets travel between the nodes in a tunnel.'
   },
   {
-    what: 'A container cannot open `AF_ALG` sockets, or any with [`socketcall(2)`](guests.md#limits-of-containers).',
+    what: 'A container cannot open `AF_ALG` sockets, or any with [`socketcall(2)`](../how-to/containers.md#limits-of-containers).',
     why: 'Few programs need them, and they expose more of the kernel that all services of a node share.'
   },
   {

@@ -7,11 +7,11 @@ export const SESSIONS = {
   core: [['docs/start/cluster-tutorial.md']],
   cluster: [
     installed(
-      'access', 'console', 'secrets', 'monitoring', 'mute',
+      'access', 'console', 'secrets', 'monitoring',
       'troubleshooting', 'upgrades', 'configuration', 'nodes',
       'recovery', 'backups', 'databases', 'disk-space'
     ),
-    installed('write-a-role', 'roles', 'tasks', 'processes')
+    installed('write-a-role', 'roles', 'tasks')
   ],
   applications: [
     ['docs/start/tutorial.md', 'docs/how-to/setup.md', 'docs/how-to/patch-day.md'],
@@ -20,14 +20,11 @@ export const SESSIONS = {
   guests: [
     ['README.md', 'docs/start/migrating.md', 'docs/start/production.md'],
     installed('vms'),
-    installed('containers', 'images', 'guest-data', 'guest-networks')
+    installed('containers', 'guest-data', 'guest-networks')
   ],
   traffic: [
-    installed(
-      'traffic', 'why',
-      'load-tests', 'shadows', 'route-access', 'cache', 'tcp-routes', 'https', 'floating-ip', 'clusters'
-    ),
+    installed('traffic', 'why', 'shadows', 'route-access', 'tcp-routes', 'https', 'floating-ip', 'clusters'),
     installed('dns', 'ssh-proxy'),
-    installed('machine-pools', 'grow-a-web-service')
+    installed('machine-pools')
   ]
 } as const satisfies Readonly<Record<string, ReadonlyArray<readonly string[]>>>

@@ -1,6 +1,6 @@
 /**
  * Goal: Django with production settings passes its check and its test, and works behind a proxy that ends TLS.
- * Method: Debian's Django, gunicorn and HAProxy around a real agent, set up as in docs/reference/web-applications.md.
+ * Method: Debian's Django, gunicorn and HAProxy around a real agent, set up as in docs/reference/routes.md.
  *
  * Roles: host, nginx.
  */

@@ -34,9 +34,11 @@ interface Code {
   readonly fence: string | null
 }
 
+const PAGES = ['README.md', 'docs/**/*.md', 'packages/{*,*/*,*/*/src/*}/README.md', '{scripts,test}/*/README.md']
+
 /** Lines of code blocks, and code inside of sentences. */
 export const codeByPage = (root: string): Code[] =>
-  globSync(['README.md', 'docs/**/*.md', 'packages/{*,*/*}/README.md'], { cwd: root }).sort().flatMap(page => {
+  globSync(PAGES, { cwd: root }).sort().flatMap(page => {
     // Text, the language of the opening fence, a block, that of the closing fence, and so on.
     const parts = readFileSync(join(root, page), 'utf8').split(/^\s*```(\w*).*$/m)
     return parts.flatMap((part, at): Code[] => at % 4 === 2

@@ -1,5 +1,5 @@
 /**
- * The checker of the mixed run. It knows no fault and no incident, only five laws (docs/internals/torture.md). Each
+ * The checker of the mixed run. It knows no fault and no incident, only five laws (scripts/torture/README.md). Each
  * allowance names the page of the manual that states it. Pure.
  */
 import { type Entry, entriesOf, type Facts, type History, type SeenProblem, timeOf } from './history.ts'
@@ -11,7 +11,7 @@ export interface Violation {
 }
 
 const ALARM_MS = 45_000
-/** When one cause follows another, its problem takes this long to appear (reference/health.md). */
+/** When one cause follows another, its problem takes this long to appear (reference/evidence.md). */
 const NEXT_PROBLEM_MS = 15_000
 export const RECOVERY_MS = 120_000
 
@@ -23,7 +23,7 @@ const lookText = ({ node, verdict, problems }: Entry<'look'>): string => verdict
   ? `${node} does not answer`
   : `${node} says ${verdict} (${problems.map(({ type, object }) => `${type} ${object}`).join(', ') || 'no problems'})`
 
-/** The absence of a drained node is muted, but still named (reference/health.md). */
+/** The absence of a drained node is muted, but still named (how-to/monitoring.md). */
 const isAlarm = ({ severity, muted }: SeenProblem): boolean => (muted?.severity ?? severity) !== 'info'
 
 const explains = ({ verdict, problems }: Entry<'look'>, needs: readonly string[]): boolean =>
@@ -123,7 +123,7 @@ function * brokenPromises (history: History): Iterable<Violation> {
 
 const TIME = '\\d{4}-\\d\\d-\\d\\d[T ][\\d:.]+(?:Z| UTC)'
 const LOSS = new RegExp(`(?:(?:written|writes) (?:after|since|between)|from the backup of) (${TIME})`)
-/** After a wrong clock, a promotion admits that it cannot date its loss (reference/volumes.md). */
+/** After a wrong clock, a promotion admits that it cannot date its loss (how-to/standbys.md). */
 const UNDATED_LOSS = /written (?:after|between) (?:the last transfer \(a wrong clock|\S+ \(or earlier:)/
 /** `--salvage` names each file that it leaves out (how-to/restores.md), and this one has all writes. */
 const LOST_FILE = /lacks what was unreadable in its backup:\s+orders\b/
@@ -151,7 +151,7 @@ function * announcementsOf (history: History, volume: string): Iterable<(write: 
     if (fromMs === Infinity) continue
     const settledMs = entriesOf(history, 'settled').find(({ atMs }) => atMs >= command.atMs)?.atMs ?? Infinity
     const replaced = entriesOf(history, 'write').findLast(({ atMs }) => atMs < command.startMs)?.server
-    // The cluster goes on with an interrupted order, and a node that is cut off with its replica (how-to/restores.md).
+    // The cluster goes on with an interrupted order, and a node that is cut off with its replica (how-to/nodes.md).
     yield ({ atMs, server }) =>
       atMs >= fromMs && atMs <= (command.code !== 0 || server === replaced ? settledMs : command.atMs)
   }
@@ -181,7 +181,7 @@ function * doubleHolders (history: History): Iterable<Violation> {
     if (entry.type === 'wake') woken.add(entry.node)
     if (entry.type !== 'act') continue
     const { node, fence, atMs } = entry
-    // After a suspension, a role lives for a quarter of a second (reference/roles.md), which is enough for one act.
+    // After a suspension, a role lives for a quarter of a second (how-to/roles.md), which is enough for one act.
     const isExcused = woken.delete(node)
     if (holder === undefined || fence > holder.fence) holder = entry
     if (node === holder.node || isExcused || reported.has(fence)) continue

@@ -1,6 +1,6 @@
 /**
  * The mixed run: commands and faults on three real nodes, whose history must obey five laws
- * (docs/internals/torture.md). Start reading at `laws.ts`.
+ * (scripts/torture/README.md). Start reading at `laws.ts`.
  *
  * Creates namespaces and disk images as root, and a folder that stays after a failure. Call `enterOwnNetwork` first.
  */

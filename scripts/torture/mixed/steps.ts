@@ -37,7 +37,7 @@ function parseStep (text: string): Step {
   const [name, node] = [FAULT_NAMES.find(one => one === words[0]), words.slice(1).join(' ')]
   if ((verb === 'fault' || verb === 'heal') && name !== undefined && fits(name === 'repository' ? '' : NODE, node))
     return { text, type: verb, name, node }
-  throw new Error(`"${text}" is no step; docs/internals/torture.md lists them`)
+  throw new Error(`"${text}" is no step; scripts/torture/README.md lists them`)
 }
 
 /** Each line has one step, and `#` begins a comment. @throws at the first line that is no step */

@@ -1,5 +1,5 @@
 /**
- * The network: carries frames and bulk data between nodes over libp2p. Start with `net.ts`; docs/internals/network.md.
+ * The network: carries frames and bulk data between nodes over libp2p. Start with README.md and `net.ts`.
  */
 
 export { splitAddress } from './addresses.ts'

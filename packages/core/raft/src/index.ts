@@ -2,7 +2,7 @@
  * Raft consensus as a state machine without I/O: `start` creates a node, `step` takes an input and returns effects.
  *
  * Pure. Read state.ts and step.ts first; then election/, replication/, membership/ and reads/. Timeouts are in
- * tick.ts. docs/internals/raft.md gives an overview.
+ * tick.ts. packages/core/raft/README.md gives an overview.
  */
 
 export { checkInvariants } from './diagnostics/invariants.ts'

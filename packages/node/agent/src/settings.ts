@@ -44,7 +44,7 @@ export interface Settings {
   /** Size at which agent.log is rotated, in MiB, and the number of older files to keep. */
   readonly logFileMiB: number
   readonly logFiles: number
-  /** Use leader leases for linearizable reads (docs/internals/raft.md). All voters need the same value. */
+  /** Use leader leases for linearizable reads (packages/core/raft/README.md). All voters need the same value. */
   readonly leaseReads: boolean
   readonly start: StartMode
 }

@@ -1,6 +1,6 @@
 /**
  * The role `package-server`: nodes offer the package that hivemind is installed from, so that new machines of the role
- * `fleet` need no other source. One node gets it, and the others fetch it from there. See docs/reference/providers.md.
+ * `fleet` need no other source. One node gets it, and the others fetch it from there. See docs/how-to/machine-pools.md.
  */
 import { BOOT_REPORTS, logSchemas, MACHINE, PACKAGE, SERVED_PACKAGE } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'

@@ -1,5 +1,5 @@
 /**
- * Providers that teams add as modules of their own; docs/reference/providers.md has the interface. All that a module
+ * Providers that teams add as modules of their own; docs/how-to/machine-pools.md has the interface. All that a module
  * returns is checked, and each call has a time limit, so that a mistake in it does not stop the fleet at other
  * providers.
  */

@@ -11,7 +11,7 @@ import { RARE, REGRESSIONS } from './known-seeds.ts'
 
 /**
  * `npm run test:sweeps` takes all seeds. The sample has the first seed that finds each planted bug
- * (docs/internals/mutants.md), and every fault.
+ * (scripts/mutants/README.md), and every fault.
  */
 const SEEDS = process.env['SWEEP'] === 'all' ? { raft: 240, kernel: 70 } : { raft: 80, kernel: 24 }
 

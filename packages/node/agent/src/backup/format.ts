@@ -5,7 +5,7 @@
  * payload (u32), the payload, and the SHA-256 of all that. META (JSON) comes first, then STAT (parts of the applied
  * state), HIST (entries), CODE (archives of roles, if there are any) and DONE (JSON). DONE holds the SHA-256 over the
  * hashes of all sections before it, so none can be missing, reordered or repeated.
- * See docs/internals/backup-format.md.
+ * See packages/node/agent/src/backup/README.md.
  */
 import { createHash, hash } from 'node:crypto'
 import { HivemindError, LIMITS, index as toIndex, term as toTerm } from '@hivemind/base'

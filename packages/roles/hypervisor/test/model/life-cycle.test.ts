@@ -44,7 +44,7 @@ t.test('an invalid field leaves the rest of a record readable', async t => {
 })
 
 t.test('the manual has the tables of the code', async t => {
-  const page = readFileSync(new URL('../../../../../docs/internals/volumes.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../../sdk/contracts/src/life-cycle/README.md', import.meta.url), 'utf8')
   const linesOf = (table: Record<string, object>): string[] => [
     ['', ...Object.keys(Object.values(table)[0] ?? {})],
     ...Object.entries(table).map(([name, row]) => [name, ...Object.values(row)])

@@ -55,9 +55,10 @@ const [direct, first, second] = [http1({ port: app.port }), http1({ socketPath }
 const CLIENTS = Object.entries({ 'HTTP/1.1': first, 'HTTP/2': second })
 const INTERIM = { 'x-interim': 'yes' }
 
-const manual = readFileSync(new URL('../../../../../docs/reference/web-applications.md', import.meta.url), 'utf8')
+const manual = readFileSync(new URL('../../../../../docs/reference/routes.md', import.meta.url), 'utf8')
+const section = /^## Headers\n(.*?)^#/ms.exec(manual)?.[1] ?? ''
 /** The headers in the first column of the manual's table. */
-const LISTED = new Set(manual.toLowerCase().match(/^\| `[^|]+/gm)?.join().match(/[\w-]+/g))
+const LISTED = new Set(section.toLowerCase().match(/^\| `[^|]+/gm)?.join().match(/[\w-]+/g))
 const unlisted = (headers: object): object =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !LISTED.has(name)))
 

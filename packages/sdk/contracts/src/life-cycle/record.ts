@@ -3,7 +3,7 @@
  *
  * Only this folder reads and writes them. Other code holds a `LifeRecord`, whose type hides them, and asks `state.ts`
  * what it is, `permissions.ts` what it may do, `reports.ts` what a node has of it, and `transitions.ts` for its writes.
- * See docs/internals/volumes.md.
+ * See packages/sdk/contracts/src/life-cycle/README.md.
  */
 import * as z from 'zod'
 import { followsField } from '../storage/standby.ts'

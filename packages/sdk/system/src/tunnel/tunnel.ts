@@ -1,5 +1,5 @@
 /**
- * A tunnel: bytes in both directions between a client and a role. See docs/internals/tunnels.md.
+ * A tunnel: bytes in both directions between a client and a role. See packages/sdk/system/src/tunnel/README.md.
  *
  * Agents only relay its connection. Windows and heartbeats go from end to end, and both ends always read, so a
  * heartbeat never waits behind a slow reader.

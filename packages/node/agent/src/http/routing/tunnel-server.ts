@@ -1,5 +1,5 @@
 /**
- * Accepts the WebSocket of a tunnel, and relays it to the node of a role. See docs/internals/tunnels.md.
+ * Accepts the WebSocket of a tunnel, and relays it to the node of a role. See packages/sdk/system/src/tunnel/README.md.
  *
  * The first message is carried out as a call of `role-ask`, so a tunnel has the permissions, the delegation and the
  * audit record of its ask. This file is loaded with the first tunnel.

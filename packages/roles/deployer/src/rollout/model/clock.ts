@@ -46,7 +46,7 @@ export class Clock {
   }
 }
 
-/** docs/reference/rollouts.md names most of these limits. */
+/** docs/how-to/releases.md names most of these limits. */
 export const LIMITS_MS = {
   /** A replica is replaced when its node has not reported for this long. */
   silent: 8_000,

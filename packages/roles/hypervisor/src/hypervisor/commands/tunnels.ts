@@ -1,4 +1,7 @@
-/** How an ask offers a tunnel, and serves it once the agent has connected. See docs/internals/tunnels.md. */
+/**
+ * How an ask offers a tunnel, and serves it once the agent has connected.
+ * See packages/sdk/system/src/tunnel/README.md.
+ */
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'

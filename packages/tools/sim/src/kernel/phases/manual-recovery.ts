@@ -1,5 +1,5 @@
 /**
- * The one case in which Raft needs an operator (docs/internals/raft.md): a voter's disk lost entries that no other
+ * The one case where Raft needs an operator (packages/core/raft/README.md): a voter's disk lost entries that no other
  * voter has, and there is no quorum without its vote. These entries may have been committed, so only `hivemind recover`
  * may give them up.
  *
