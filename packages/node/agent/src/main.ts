@@ -11,6 +11,7 @@ import { isatty } from 'node:tty'
 import { parseArgs } from 'node:util'
 import { ADDRESS_ATTEMPT_MS, EXIT, HivemindError } from '@hivemind/base'
 import { Agent } from './agent.ts'
+import { checkProxy } from './os/http-proxy.ts'
 import { printLines, standardError, standardOutput } from './os/logging.ts'
 import { endProcess, printError } from './os/process-exit.ts'
 import { notifySupervisor } from './os/readiness.ts'
@@ -43,6 +44,7 @@ async function main (): Promise<number> {
   let directory: DataDirectory | null = null
   try {
     directory = new DataDirectory(options.dataDirectory)
+    checkProxy(process.env)
     if (options.isStandby && !(await waitForSettings(directory, stopping.signal))) return EXIT.ok
     for (;;) {
       agent = await openAgent(directory, options.trace)

@@ -1,5 +1,5 @@
 /** Sends a notice to a web hook or by mail. Their URLs contain keys and passwords, so no error quotes them. */
-import { proxyFor, requestOutside } from './outside/index.ts'
+import { namingProxy, proxyFor, requestOutside } from './outside/index.ts'
 
 export interface Mail {
   readonly from: string
@@ -28,15 +28,17 @@ export async function postJson (webHook: string, body: object, signal: AbortSign
   const credentials =
     url.username === '' ? '' : Buffer.from(decode(`${url.username}:${url.password}`)).toString('base64')
   url.username = url.password = ''
+  const proxy = proxyFor(url)
   const response = await requestOutside(url, {
     method: 'POST', body: JSON.stringify(body),
     headers: { 'content-type': 'application/json', ...credentials !== '' && { authorization: `Basic ${credentials}` } },
     signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
   }).catch((error: Error) => {
-    throw new Error(`the web hook did not answer: ${error instanceof DOMException ? error.name : causeOf(error)}`)
+    const cause = error instanceof DOMException ? error.name : causeOf(error)
+    throw new Error(`the web hook did not answer: ${namingProxy(proxy, cause)}`)
   })
   const { statusCode = 0 } = response.destroy()
-  if (statusCode < 200 || statusCode > 299) throw new Error(`the web hook answered ${statusCode}`)
+  if (statusCode < 200 || statusCode > 299) throw new Error(namingProxy(proxy, `the web hook answered ${statusCode}`))
 }
 
 /**
@@ -60,7 +62,7 @@ export async function sendMail (
     }) as { readonly rejectedErrors?: ReadonlyArray<{ readonly recipient?: string, readonly response?: string }> }
     return rejectedErrors.map(({ recipient, response }) => `${recipient} (${response})`)
   } catch (error) {
-    throw new Error(causeOf(error as Error))
+    throw new Error(namingProxy(proxy, causeOf(error as Error)))
   } finally { transport.close() }
 }
 

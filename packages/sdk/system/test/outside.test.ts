@@ -97,3 +97,24 @@ t.test('the URL of a proxy is refused if its password would be read as a path', 
     t.throws(() => proxyFor(new URL('https://registry.invalid'), env), /^the URL of the proxy is invalid(?!.*secret)/)
   }
 })
+
+t.test('a password that is not percent-encoded is refused with the way to write it', async t => {
+  const variablesFor = (sign: string) => proxyVariables({ HIVEMIND_PROXY: `http://ann:a${sign}secret@proxy.test` })
+  for (const sign of ['%G', '%ff', '#']) t.throws(() => variablesFor(sign), /^(?!.*secret).*percent-encoded as %25/)
+  t.match(variablesFor('%25'), { HTTPS_PROXY: 'a%25secret' })
+})
+
+t.test('a proxy that is dead or silent is named, and the code for retries stays', async t => {
+  const message = /^(?!.*hunter2)(the web hook did not answer: )?through the proxy 127.0.0.1:\d+: (?!through)/
+  const url = new URL('https://a.test')
+  await useProxy(t, '')
+  await t.rejects(requestOutside(url, { signal: AbortSignal.timeout(50) }), { message })
+  const closed = createServer()
+  await once(closed.listen(0, '127.0.0.1'), 'listening')
+  process.env['HIVEMIND_PROXY'] = `ann:hunter2@127.0.0.1:${(closed.address() as AddressInfo).port}`
+  await once(closed.close(), 'close')
+  await t.rejects(requestOutside(url, {}), { message, code: 'ECONNREFUSED' })
+  await t.rejects(postJson(url.href, {}, signal), { message })
+  const mail = { from: 'a@a.test', to: ['b@a.test'], subject: 'a', text: 'b', id: 'c' }
+  await t.rejects(sendMail('smtps://mail.test:465', mail), { message })
+})

@@ -65,7 +65,9 @@ export async function reachAgent (
     if (!env['HIVEMIND_PROXY'] && 'proxy' in proxyOption(addr, proxied, env)) return await attempt(proxied)
   } catch (error) { proxyError = error as Error }
   return await attempt({ addr }).catch((error: unknown) => {
-    if (proxyError === undefined || !isUnreachable(error)) throw error
-    throw new HivemindError({ ...error.details, message: `${error.message}; ${proxyError.message}` })
+    if (!isUnreachable(error)) throw error
+    const message = proxyError === undefined ? error.message : `${error.message}; ${proxyError.message}`
+    const hint = `Check that the agent runs on ${host}, and that its port ${port} can be reached from here.`
+    throw new HivemindError({ ...error.details, message, hint }, { cause: error })
   })
 }

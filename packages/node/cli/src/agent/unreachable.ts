@@ -3,6 +3,10 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { type AgentLocation, errorOf, isLocal } from '@hivemind/command'
 import { isLinux } from './linux.ts'
 
+const PROXY_HINT = 'Check the proxy in HIVEMIND_PROXY or HTTPS_PROXY: its address, its password, and its scheme, ' +
+  'which is usually http://. It must allow CONNECT to the port of the agent, and the agent must run. For a direct ' +
+  'connection, add the host to NO_PROXY.'
+
 /** Replace HIVE_AGENT_UNREACHABLE when the agent is on standby, waits for its address, was removed, or is remote. */
 export async function explainUnreachable (error: unknown, location: AgentLocation): Promise<unknown> {
   if (!(error instanceof HivemindError)) return error
@@ -10,6 +14,9 @@ export async function explainUnreachable (error: unknown, location: AgentLocatio
   // A machine that is off causes a timeout instead of a refused connection. Such a timeout has a `cause`, unlike one
   // that the agent reports.
   const isSilent = error.code === 'HIVE_TIMEOUT' && error.details.changed === 'no' && error.cause !== undefined
+  // The location does not tell the way, because "context add" calls another agent.
+  if ((isUnreachable || isSilent) && error.message.includes(' through the proxy '))
+    return new HivemindError({ ...error.details, hint: PROXY_HINT }, { cause: error })
   if (location.context !== undefined && (isUnreachable || isSilent)) {
     const hint = `The agent of the context ${location.context.name} is on another machine. Check that it runs there, ` +
       'and that its HTTPS port can be reached. If it is down, move the context (hivemind setup root@OTHER). ' +

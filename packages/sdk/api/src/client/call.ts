@@ -93,7 +93,8 @@ export function callError (
   const changed = PATHS[name].access === 'write' && fault.sent ? 'unknown' : 'no'
   const ended = (error: ErrorDetails): HivemindError => new HivemindError(error, { cause: fault })
   if (deadline.ended === 'deadline') {
-    return ended(errorOf('HIVE_TIMEOUT', `no response to ${name} within ${deadlineMs} ms`, { changed }))
+    const obstacle = fault.sent ? '' : `: ${fault.message}`
+    return ended(errorOf('HIVE_TIMEOUT', `no response to ${name} within ${deadlineMs} ms${obstacle}`, { changed }))
   }
   if (deadline.ended === 'cancelled') {
     return ended(errorOf('HIVE_CANCELLED', `the caller cancelled ${name}`, { changed }))

@@ -28,13 +28,27 @@ export function proxyVariables (env: Environment = process.env): Environment {
   return { HTTPS_PROXY: proxy, HTTP_PROXY: proxy, NO_PROXY: directHosts(env).join() }
 }
 
+/** Name the proxy, once and without its password, in the failure of a call. Either end may have caused it. */
+export function namingProxy (proxy: string | undefined, failure: string): string {
+  const way = proxy === undefined ? '' : `through the proxy ${new URL(proxy).host}: `
+  return failure.startsWith(way) ? failure : way + failure
+}
+
 /** The URL may contain a password, so the error does not quote it. */
 function parseProxy (text: string): string {
   const url = URL.parse(text.includes('://') ? text : `http://${text}`)
   // An unescaped `/`, `?` or `#` moves a password behind the host, where the errors of Node would show it.
   const isHttp = url?.protocol === 'http:' || url?.protocol === 'https:'
-  if (isHttp && url.pathname + url.search + url.hash === '/') return url.href
-  throw new Error('the URL of the proxy is invalid; expected one like HIVEMIND_PROXY=http://USER:PASSWORD@HOST:PORT')
+  if (isHttp && url.pathname + url.search + url.hash === '/' && isDecodable(url.href)) return url.href
+  throw new Error('the URL of the proxy is invalid; expected one like HIVEMIND_PROXY=http://USER:PASSWORD@HOST:PORT, ' +
+    'with % # / ? in the user and the password percent-encoded as %25 %23 %2F %3F')
+}
+
+function isDecodable (text: string): boolean {
+  try {
+    decodeURIComponent(text)
+    return true
+  } catch { return false }
 }
 
 const directHosts = (env: Environment): readonly string[] =>

@@ -9,7 +9,7 @@ import type { Agent, IncomingMessage } from 'node:http'
 import type { AgentOptions } from 'node:https'
 import { buffer } from 'node:stream/consumers'
 import { limitBytes } from '../transfer.ts'
-import { proxyFor } from './proxy.ts'
+import { namingProxy, proxyFor } from './proxy.ts'
 
 /** A server or a proxy that sends nothing for so long has stopped. */
 const IDLE_MS = 60_000
@@ -36,7 +36,17 @@ export function agentFor (url: URL, trust: Trust = {}): Agent {
 }
 
 /** @returns the response as soon as its headers have come. The caller reads or destroys it. */
-export async function requestOutside (
+export async function requestOutside (url: URL, request: OutsideRequest): Promise<IncomingMessage> {
+  const proxy = proxyFor(url)
+  return await send(url, request).catch((error: Error & { readonly code?: unknown, readonly statusCode?: number }) => {
+    const isCancelled = request.signal?.aborted === true && error.name !== 'TimeoutError'
+    if (proxy === undefined || isCancelled) throw error
+    const { message, code, statusCode } = error
+    throw Object.assign(new Error(namingProxy(proxy, message)), { code, statusCode })
+  })
+}
+
+async function send (
   url: URL, { method = 'GET', headers, body, signal, ...trust }: OutsideRequest
 ): Promise<IncomingMessage> {
   const request = moduleFor(url)
