@@ -1,6 +1,6 @@
 /** The problems and metrics of certificates: those that are missing, have expired, or soon will. Pure. */
 import { gauge, type Metric, type Problem } from '@hivemind/role'
-import { type Certificate, covers, isOptionalWildcard, wasIssued, wildcardBases } from './certificate.ts'
+import { type Certificate, covers, isOptionalWildcard, refusalsOf, wasIssued, wildcardBases } from './certificate.ts'
 import { OVERDUE } from './timing.ts'
 import type { View } from './view.ts'
 
@@ -58,14 +58,22 @@ function isReplaced ({ names }: Certificate, { certificates }: Known, agreed: bo
     wasIssued(other) && findingOf(other, agreed, now) === null))
 }
 
-function remedyOf ({ name, names, source }: Certificate, agreed: boolean): string {
-  if (source === 'imported') return 'Import a new one: hivemind certificate import FILE'
+function remedyOf (one: Certificate, agreed: boolean): string {
+  if (one.source === 'imported') return 'Import a new one: hivemind certificate import FILE'
   if (!agreed) return `Import one (hivemind certificate import FILE), or ${AGREE}`
-  const needed = wildcardBases(names).length > 0
-    ? 'Unless the cause names another step: the CA must reach the role dns (see its setting "clients"), by the ' +
-      'CNAME that certificate show names, if any'
-    : 'Its names must lead to port 80 of the nodes with the role nginx'
-  return `${needed}. Then: hivemind certificate renew ${name}`
+  return `${adviceFor(one)}. Then: hivemind certificate renew ${one.name}`
+}
+
+/** Only a refusal says something about the names. After both kinds of failure, we do not know which was the last. */
+function adviceFor (one: Certificate): string {
+  const needed = wildcardBases(one.names).length > 0
+    ? 'the CA must reach the role dns (see its setting "clients"), by the CNAME that certificate show names, if any'
+    : 'its names must lead to port 80 of the nodes with the role nginx'
+  const refusals = refusalsOf(one)
+  if (refusals === one.failures) return `Unless the cause names another step: ${needed}`
+  const waiting = 'The order is tried again by itself. If the failure lasts, check what the cause names, such as the ' +
+    'CA (the setting "directory") or the way to it'
+  return refusals === 0 ? waiting : `${waiting}. The CA has also refused an attempt: ${needed}`
 }
 
 /** When certificates expire, and how often their orders have failed. */

@@ -1,5 +1,8 @@
 /** The problems of certificates, as a table. */
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import t from 'tap'
+import { openHttp } from '../src/acme/authority.ts'
 import { type Certificate, NEW } from '../src/certificate.ts'
 import { certificateProblems } from '../src/problems.ts'
 
@@ -46,3 +49,24 @@ for (const [what, overs, expected, agreed = true] of CASES) {
     t.match(found.map(({ severity, type, cause }) => `${severity} ${type}: ${cause}`).join('\n'), expected)
   })
 }
+
+t.test('the remedy points at the names only if the CA has refused them', async t => {
+  const remedyAfter = (refusals: string): string | undefined => {
+    const one = { ...NEW, ...failed, id: 'R1', name: 'a', names: ['a.test'], version: 1, index: 1, tags: { refusals } }
+    return certificateProblems({ certificates: [one], invalid: [], hosts: [] }, true, NOW)[0]?.remedy
+  }
+  t.match(remedyAfter('0'), /^(?!.*port 80).*tried again/)
+  t.match(remedyAfter('1'), /tried again.*port 80/)
+  t.match(remedyAfter('2'), /^(?!.*tried again).*port 80/)
+})
+
+t.test('the cause names a dead proxy, without its password', async t => {
+  const closed = createServer()
+  await once(closed.listen(0, '127.0.0.1'), 'listening')
+  const host = `127.0.0.1:${(closed.address() as AddressInfo).port}`
+  await once(closed.close(), 'close')
+  Object.assign(process.env, { HIVEMIND_PROXY: `ann:hunter2@${host}`, NO_PROXY: 'none' })
+  const directory = 'https://ca.test/'
+  const http = await openHttp({ directory }, new AbortController().signal)
+  await t.rejects(http.get(directory), { message: new RegExp(`^(?!.*hunter2).*through the proxy ${host}`) })
+})

@@ -3,7 +3,7 @@ import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { createSecureContext, getCACertificates } from 'node:tls'
-import { agentFor } from '@hivemind/system/outside'
+import { agentFor, namingProxy, proxyFor } from '@hivemind/system/outside'
 import type { Client } from 'acme-client'
 import type { Config } from '../config.ts'
 import { isInDoubt, resendDelayMs } from './retries.ts'
@@ -108,7 +108,7 @@ export async function openHttp (
   // With `ca`, each connection would parse all root certificates again.
   const trust = ca === null ? {} : { secureContext: createSecureContext({ ca }) }
   axios.defaults.httpsAgent = agentFor(new URL(directory), trust)
-  interceptFailures(axios, signal)
+  interceptFailures(axios, proxyFor(new URL(directory)), signal)
   return axios
 }
 
@@ -126,12 +126,12 @@ export function retryAfterMs (headers: Readonly<Record<string, unknown>>): numbe
  * Replace the library's interceptor, which waits as long as any `Retry-After` says, may perform a write twice, and
  * reduces errors to their text.
  */
-function interceptFailures (http: Http, signal: AbortSignal): void {
+function interceptFailures (http: Http, proxy: string | undefined, signal: AbortSignal): void {
   http.interceptors.response.clear()
   http.interceptors.response.use(null, async (failure: Failure) => {
     const { config = {}, response, code = '' } = failure
     const { failures = [] } = config
-    const error = errorIn(failure)
+    const error = errorIn(failure, proxy)
     // The library configures axios to reject every answer, so good answers arrive here too.
     if (error === null) return response
     if (error.type === 'badNonce') {
@@ -149,10 +149,12 @@ function interceptFailures (http: Http, signal: AbortSignal): void {
 }
 
 /** @returns null for a good answer */
-function errorIn ({ config = {}, response, message, code }: Failure): AuthorityError | null {
+function errorIn ({ config = {}, response, message, code }: Failure, proxy: string | undefined): AuthorityError | null {
   // An answer that was cut off has a status, but no data.
-  if (response?.data === undefined)
-    return new AuthorityError(UNREACHABLE, `the CA cannot be reached: ${message.trim() || code}`)
+  if (response?.data === undefined) {
+    const cause = code === 'ERR_CANCELED' ? 'no answer in time' : message.trim() || String(code)
+    return new AuthorityError(UNREACHABLE, `the CA cannot be reached: ${namingProxy(proxy, cause)}`)
+  }
   const { status, data, headers } = response
   if (status < 400) return null
   const { type = '', detail = '' } = Object(data) as Problem
