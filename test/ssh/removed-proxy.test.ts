@@ -28,6 +28,9 @@ export const role = defineRole({
 })
 `
 
+/** Far more than the logins of a test need. */
+const MOVED_BYTES = 200_000
+
 type Type = (node: string, line: string) => Promise<string>
 
 const ENDS: Readonly<Record<string, (type: Type, fleet: Fleet) => Promise<void>>> = {
@@ -74,9 +77,29 @@ for (const [title, end] of Object.entries(ENDS)) {
     }
     const session = connect()
     await session.echo('before')
+    const usage = async (): Promise<number> =>
+      Number(/"bytes": ?(\d+)/.exec(await type('a', 'user usage ada -o json'))?.[1])
+    const move = async (client: Client, total: number, bytes = total): Promise<void> => {
+      await client.echo('x'.repeat(bytes / 2))
+      await until('the report of the usage', async () => await usage() >= total)
+    }
+    const returns = title === 'is removed'
+    if (returns) await move(session, MOVED_BYTES)
 
     await end(type, fleet)
     await t.rejects(connect().echo('after'), /Connection refused/)
     await t.rejects(session.echo('after'), /ssh has ended/)
+    if (!returns) return
+
+    await type('b', 'agent reset --yes')
+    await fleet.join('b', 'a')
+    await type('a', 'node add b --role ssh-proxy')
+    const next = await until('a new session', async () => {
+      const client = connect()
+      await client.echo('again')
+      return client
+    })
+    await move(next, 4 * MOVED_BYTES, 3 * MOVED_BYTES)
+    t.equal(Math.floor(await usage() / MOVED_BYTES), 4, 'the usage under its former id counts once')
   })
 }

@@ -124,7 +124,9 @@ export class SshProxy {
 
   reportConnections (context: ProxyContext): void { if (this.#isServing) this.#statistics.reportConnections(context) }
 
-  async publishUsage (context: ProxyContext): Promise<void> { await this.#statistics.publishUsage(context) }
+  async publishUsage (context: ProxyContext): Promise<void> {
+    await this.#statistics.publishUsage(context, this.#isConfirmed && !context.degraded)
+  }
 
   async probe (): Promise<void> { if (this.#isServing) await this.#check.run(async () => await this.#probe.run()) }
 

@@ -101,19 +101,24 @@ export class Statistics {
     })
   }
 
-  /** Count and publish the users' traffic: at an interval, and at once when a user has exceeded the allowance. */
-  async publishUsage (context: ProxyContext): Promise<void> {
+  /**
+   * Count and publish the users' traffic: at an interval, and at once when a user has exceeded the allowance.
+   *
+   * @param isHeard - whether the node is in contact with its cluster
+   */
+  async publishUsage (context: ProxyContext, isHeard: boolean): Promise<void> {
     if (performance.now() - this.#countedMs < USAGE_MS && !await this.#isAllowanceUsed(context)) return
     this.#countedMs = performance.now()
-    const { view, publish, log } = context
+    const { self, view, publish, log } = context
     const now = steadyNow()
-    const ledger = await this.#accounting.count(new Set(view.users.map(({ name }) => name)), now, log)
+    const names = new Set(view.users.map(({ name }) => name))
+    const ledger = await this.#accounting.count({ node: self.id, isHeard }, names, now, log)
     this.#addTotal(totalOf(ledger.users))
     const facts = usageFacts(ledger, now, ownPeriodsOf(view.users))
     const text = JSON.stringify(facts)
-    if (text === this.#publishedUsage) return
-    publish(USAGE, facts)
+    if (text !== this.#publishedUsage) publish(USAGE, facts)
     this.#publishedUsage = text
+    await this.#accounting.save()
   }
 
   async #isAllowanceUsed ({ view: { users, rows }, log }: ProxyContext): Promise<boolean> {

@@ -22,21 +22,43 @@ t.test('usage is reported as soon as an allowance is used, and otherwise after f
   let reports = 0
   const eve = { id: 'R1', version: 1, name: 'eve', quota: '20MB/month' }
   const view = { users: [eve], rows: new Map([[eve.id, eve]]) }
-  const context = { view, publish: () => { reports++ }, log: () => {} } as unknown as Context<Config, View>
+  const context =
+    { self: { id: 'N1' }, view, publish: () => { reports++ }, log: () => {} } as unknown as Context<Config, View>
   const statistics = new Statistics()
   const move = async (session: string, bytes: number): Promise<readonly unknown[]> => {
     writeFileSync(sessionFile(session), `${JSON.stringify({ user: 'eve', bytes })}\n`)
-    await statistics.publishUsage(context)
+    await statistics.publishUsage(context, true)
     return [reports, statistics.bytes]
   }
   makeSessionDirectory()
-  await statistics.publishUsage(context)
+  await statistics.publishUsage(context, true)
   statistics.allowances.receive([{ id: 'R1', version: 1, bytes: 10_000_000 }], context.view.rows)
   t.same(await move('a', 10_000_000), [1, 0])
   t.same(await move('b', 1), [2, 10_000_001])
   t.same(await move('c', 1), [2, 10_000_001])
   nowMs += 5_000
   t.same(await move('d', 1), [3, 10_000_003])
+})
+
+t.test('a new id reports only what the former one could not', async t => {
+  let nowMs = 0
+  t.capture(performance, 'now', () => nowMs)
+  const run = async (id: string, ...sessions: ReadonlyArray<[bytes: number, isHeard: boolean]>): Promise<unknown> => {
+    const context = { self: { id }, view: { users: [] }, publish: () => {} } as unknown as Context<Config, View>
+    const statistics = new Statistics()
+    for (const [bytes, isHeard] of sessions) {
+      nowMs += 5_000
+      writeFileSync(sessionFile(String(nowMs)), `${JSON.stringify({ user: 'eve', bytes })}\n`)
+      await statistics.publishUsage(context, isHeard)
+    }
+    return statistics.bytes
+  }
+  makeSessionDirectory()
+  writeFileSync('usage.json', JSON.stringify({ users: { eve: { days: {}, sessions: 1, bytes: 1 } }, counted: {} }))
+  t.equal(await run('N1', [2, false], [4, true]), 7, 'a ledger of 0.1.4 is continued')
+  t.equal(await run('N2', [10, true], [20, false]), 30)
+  t.equal(await run('N2', [40, false]), 70, 'a restart keeps everything')
+  t.equal(await run('N3', [100, true]), 160)
 })
 
 t.test('the status follows the users, also while the sessions stay the same', async t => {

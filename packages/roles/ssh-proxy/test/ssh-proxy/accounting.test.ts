@@ -83,7 +83,8 @@ t.test('a damaged file of a session stops no counting, and is reported once', as
   const messages: string[] = []
   const accounting = new Accounting()
   for (let times = 0; times < 2; times++) {
-    const { users } = await accounting.count(new Set(), NOW, (_level, message) => { messages.push(message) })
+    const { users } = await accounting.count({ node: 'N1', isHeard: true }, new Set(), NOW,
+      (_level, message) => { messages.push(message) })
     t.match(users, { ada: { bytes: 5 }, bob: { bytes: 7 } })
   }
   t.match(messages, [/^accounting\/1 is damaged, .* of ada/, /^accounting\/3 is damaged/])

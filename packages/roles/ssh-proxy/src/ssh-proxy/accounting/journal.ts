@@ -3,6 +3,9 @@
  *
  * The listener appends the user to a session's file at the login, and the session's shell appends the bytes at its end.
  * The role adds these to the ledger, and deletes a file only after the ledger with its last bytes is on disk.
+ *
+ * The cluster keeps what a node has reported under the node's id. So a machine that joins again with a new id begins
+ * with only the usage that it could not report.
  */
 import { appendFileSync, mkdirSync } from 'node:fs'
 import { readdir, readFile, rm } from 'node:fs/promises'
@@ -18,10 +21,23 @@ import { connectionName, measureSockets } from './socket-counters.ts'
 const DIRECTORY = 'accounting'
 const LEDGER = 'usage.json'
 const amount = z.number().min(0)
+const usersSchema =
+  z.record(z.string(), z.object({ days: z.record(z.string(), amount), sessions: amount, bytes: amount }))
 const ledgerSchema = z.object({
-  users: z.record(z.string(), z.object({ days: z.record(z.string(), amount), sessions: amount, bytes: amount })),
-  counted: z.record(z.string(), amount)
+  users: usersSchema,
+  counted: z.record(z.string(), amount),
+  node: z.string().optional(),
+  unreported: usersSchema.default({})
 })
+
+interface NodeLedger extends Ledger {
+  readonly node: string
+  /** The part of `users` that was counted since the node lost contact with its cluster. */
+  readonly unreported: Ledger['users']
+}
+
+/** The id of this node, and whether what it publishes now reaches the cluster. */
+interface Reporter { readonly node: string, readonly isHeard: boolean }
 
 /** File of a session. Its lines are JSON objects with `user` or `bytes`, in any order. */
 export const sessionFile = (id: string): string => join(DIRECTORY, id)
@@ -45,39 +61,41 @@ function readRecord (text: string): SessionRecord & { readonly isDamaged: boolea
 }
 
 /** @throws when the file is damaged, because counting from zero would give everybody a new quota */
-function readLedger (): Ledger {
+function readLedger (node: string): NodeLedger {
   const text = readIfAny(LEDGER)
-  if (text === null) return EMPTY_LEDGER
+  if (text === null) return { ...EMPTY_LEDGER, node, unreported: {} }
   try {
-    return ledgerSchema.parse(JSON.parse(text))
+    const { users, counted, node: owner = node, unreported } = ledgerSchema.parse(JSON.parse(text))
+    return { users: owner === node ? users : unreported, counted, node, unreported }
   } catch {
     throw new Error(`${join(process.cwd(), LEDGER)} is damaged, so no bytes are counted; delete it to begin at zero`)
   }
 }
 
-/** How often the ledger is saved. Only a crash of the whole machine loses what was counted since then. */
-const SAVE_MS = 30_000
-
 export class Accounting {
-  #ledger: Ledger | null = null
+  #ledger: NodeLedger | null = null
   #saved = ''
-  #savedMs = -Infinity
   /** Sessions whose damaged files are reported. */
   readonly #damaged = new Set<string>()
   /** Sessions that had ended when they were counted last. */
   #complete: ReadonlySet<string> = new Set()
 
   /** Add the traffic of all sessions up to now to the ledger. */
-  async count (users: ReadonlySet<string>, now: number, log: Context<unknown>['log']): Promise<Ledger> {
-    this.#ledger ??= readLedger()
+  async count (
+    { node, isHeard }: Reporter, users: ReadonlySet<string>, now: number, log: Context<unknown>['log']
+  ): Promise<Ledger> {
+    this.#ledger ??= readLedger(node)
     // List the files before the connections: a session that has a file, and is not open afterwards, is complete.
     const ids = await readdir(DIRECTORY).catch(() => [])
     const connections = new Map((readState()?.connections ?? []).map(one => [one.id, one]))
     const ended = ids.filter(id => !connections.has(id))
     const measured = await this.#measure(ids, connections, log)
-    this.#ledger = forgetUsers(countUsage(this.#ledger, measured, now), users)
+    const { counted, unreported } = this.#ledger
+    this.#ledger = {
+      ...forgetUsers(countUsage(this.#ledger, measured, now), users), node,
+      unreported: isHeard ? {} : countUsage({ users: unreported, counted }, measured, now).users
+    }
     this.#complete = new Set(ended)
-    if (performance.now() - this.#savedMs >= SAVE_MS) await this.#save(this.#ledger, ended)
     return this.#ledger
   }
 
@@ -96,12 +114,13 @@ export class Accounting {
     return moved
   }
 
-  async #save (ledger: Ledger, ended: readonly string[]): Promise<void> {
-    const text = JSON.stringify(ledger)
+  /** Call this after each report, because a new id would report again what the saved ledger lacks. */
+  async save (): Promise<void> {
+    if (this.#ledger === null) return
+    const text = JSON.stringify(this.#ledger)
     if (text !== this.#saved) await replaceFile(LEDGER, text)
     this.#saved = text
-    this.#savedMs = performance.now()
-    for (const id of ended) {
+    for (const id of this.#complete) {
       await rm(sessionFile(id), { force: true })
       this.#damaged.delete(id)
     }
