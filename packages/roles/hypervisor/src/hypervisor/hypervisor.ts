@@ -27,7 +27,7 @@ import type { BaseServices, NodeServices } from './guests/services.ts'
 import { ImageStore } from './images/image-store.ts'
 import { NodeLogs } from './logs/node-logs.ts'
 import { guestMetrics, replicaMetrics } from './metrics.ts'
-import { saveSettings, shutDownReplicas } from './power/shut-down.ts'
+import { remainingGuests, saveSettings, shutDownReplicas } from './power/shut-down.ts'
 import { driverProblems, fullStorageProblems, hypervisorProblems } from './problems.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
 import type { View } from './view.ts'
@@ -235,10 +235,9 @@ export class Hypervisor {
     this.#lastContext = context
     if (!isNodeRemoved) return await this.#networks.leave()
     await this.#guests?.ended() // A worker may still be starting its guest.
-    const replicas = await shutDownReplicas()
-    for (const { name, problem } of replicas.values())
+    for (const { name, problem } of await shutDownReplicas())
       context.log('warn', `replica ${name} ends, since this node was removed${problem === '' ? '' : `: ${problem}`}`)
-    await this.#networks.leave([...replicas.keys()])
+    await this.#networks.leave(await remainingGuests())
   }
 
   #serveFiles ({ view: { addresses: [address] }, config }: HypervisorContext): void {

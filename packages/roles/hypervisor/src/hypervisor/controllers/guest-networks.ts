@@ -124,15 +124,15 @@ export class GuestNetworks {
   }
 
   /**
-   * The port of a guest outlasts the guest by some moments, and would keep its network on this node for good.
+   * The port of a guest that has just ended, or whose start was cut short, would keep its network here for good.
    *
-   * @param ended - ids of guests that were shut down without their workers
+   * @param remaining - ids of the guests that keep their ports; by default those not reported as stopped
    */
-  async leave (ended: readonly string[] = []): Promise<void> {
+  async leave (remaining?: readonly string[]): Promise<void> {
     const guests = this.#sources.guests()
     try {
-      await Promise.all(ended.map(async id => await this.node.detach({ id })))
-      if (guests !== null)
+      if (remaining !== undefined) await this.node.keepOnly(() => remaining)
+      else if (guests !== null)
         await this.node.keepOnly(() => [...guests.all].flatMap(({ id, fact }) => fact?.state === 'stopped' ? [] : id))
     } finally { await this.node.leave() }
   }

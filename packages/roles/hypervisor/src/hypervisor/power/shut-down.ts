@@ -32,15 +32,24 @@ export interface Outcome { readonly name: string, readonly problem: string }
 
 /** @returns the guests that were running */
 export const shutDownGuests = async (): Promise<readonly Outcome[]> =>
-  [...(await shutDownAll(() => true, Infinity)).values()]
+  [...(await visitGuests(() => true, shutDown)).values()]
 
-/** @returns the replicas that were running, by id */
-export const shutDownReplicas = async (): Promise<ReadonlyMap<string, Outcome>> =>
-  await shutDownAll(({ isReplica }) => isReplica === true, REMOVED_SECONDS_MAX)
+/** @returns the replicas that were running */
+export const shutDownReplicas = async (): Promise<readonly Outcome[]> =>
+  [...(await visitGuests(({ isReplica }) => isReplica === true, shutDown, REMOVED_SECONDS_MAX)).values()]
 
-/** The chosen guests shut down at once, so this takes as long as the slowest. */
-async function shutDownAll (
-  isChosen: (record: GuestRecord) => boolean, secondsMax: number
+/** @returns the ids of the guests other than replicas that have a process, or whose state cannot be read */
+export async function remainingGuests (): Promise<readonly string[]> {
+  const look: Visit = async (place, driver) => (await driver.status(place)).process === 'none' ? null : ''
+  return [...(await visitGuests(({ isReplica }) => isReplica !== true, look)).keys()]
+}
+
+/** @returns the `problem` of an outcome, or null if the guest does not run */
+type Visit = (place: GuestPlace, driver: Driver, file: GuestFile, seconds: number) => Promise<string | null>
+
+/** The chosen guests are visited at once, so this takes as long as the slowest. */
+async function visitGuests (
+  isChosen: (record: GuestRecord) => boolean, visit: Visit, secondsMax = Infinity
 ): Promise<ReadonlyMap<string, Outcome>> {
   const { main } = new Directories()
   const guests = join(main, 'guests')
@@ -62,7 +71,7 @@ async function shutDownAll (
       const disks = join(settings.storages[storage]?.path ?? join(main, 'disks'), id)
       const seconds = Math.min(vm.stopSeconds ?? settings.shutdownSeconds, secondsMax)
       const problem = await Promise.race([
-        shutDown({ vm, disks, directory: join(guests, id) }, drivers.get(driver), file, seconds),
+        visit({ vm, disks, directory: join(guests, id) }, drivers.get(driver), file, seconds),
         delay(seconds * 1_000 + STOP_MS, 'it could not be stopped: does its storage hang?', { ref: false })
       ])
       return problem === null ? [] : [[id, { name, problem }]]
