@@ -4,6 +4,7 @@
  *
  * Roles: deployer, hypervisor.
  */
+import { execFileSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { commandLineOf } from '@hivemind/system'
@@ -29,7 +30,8 @@ const pathOf = (name: string): string => join(fleet.directory, name)
 const file = pathOf('compose.yaml')
 const env = { ...cluster.env, HOME: pathOf('runner'), HIVEMIND_TOKEN: '' }
 
-const admin = async (line: string): Promise<CommandResult> => expectOk(await cluster.run(line.split(' '), 'a'))
+const admin = async (line: string, input = ''): Promise<CommandResult> =>
+  expectOk(await cluster.run(line.split(' '), 'a', input))
 const withToken = async (line: string, input = ''): Promise<CommandResult> =>
   expectOk(await run(line.split(' '), undefined, { env, input }))
 const inside = async (script: string): Promise<string> => expectOk(
@@ -52,7 +54,7 @@ services:
     image: ${image}
     command: [sh, -c, sleep 9999]
     stop_grace_period: 1s
-    environment: { API: "\${API:-ours}" }
+    environment: { API: "\${API:-ours}", KEY: "\${KEY:?}" }
     volumes: [data:/data]
 volumes:
   data: { x-hivemind: { size: 64M } }
@@ -64,6 +66,7 @@ t.before(async () => {
   await admin('role enable hypervisor --on b')
   await admin(`image import clean ${packImage('clean')}`)
   useImage('clean')
+  await admin('app env set shop KEY --yes', 'first')
   await admin(`apply -f ${file} --yes`)
   await inside('echo orders > /data/file')
 })
@@ -79,20 +82,26 @@ t.test('the commands that a revocation lists remove what the token has left', as
   useImage('other')
   await withToken(`apply -f ${file} --yes`)
   await withToken('app env set shop API', 'theirs')
+  await withToken('app env set shop KEY', 'leaked')
   await withToken(`app cp shop ${file} web:/copied`)
   await withToken('app run shop web --detach -- sh -c sleep\t9999')
-  const observe = 'echo $(cat /origin) $API $(ls / | grep copied)'
-  t.equal(await inside(observe), 'other theirs copied\n')
+  const observe = 'echo $(cat /origin) $API $KEY $(ls / | grep copied)'
+  t.equal(await inside(observe), 'other theirs leaked copied\n')
 
   const commands = commandsIn(await admin('access-token revoke ci'))
   t.strictSame(commands, [
-    'access-token revoke spare', 'app cancel shop web 1', 'apply --pull -p shop', 'app env unset shop API',
+    'access-token revoke spare', 'app cancel shop web 1', 'apply --pull -p shop',
+    ...['API', 'KEY'].map(name => `app env unset shop ${name} || hivemind app env set shop ${name}`),
     'app restart shop', 'image remove other'
   ])
   t.notMatch((await cluster.run(['problems'])).stdout, /token/, 'a revocation raises no alarm')
   useImage('clean')
-  for (const command of commands) await admin(command.startsWith('apply') ? `${command} -f ${file}` : command)
-  t.equal(await inside(observe), 'clean ours\n')
+  for (const command of commands) {
+    const [first = '', second] = command.split(' || hivemind ')
+    if (second === undefined) await admin(first.startsWith('apply') ? `${first} -f ${file}` : first)
+    else await admin(first).catch(async () => await admin(second, 'fresh'))
+  }
+  t.equal(await inside(observe), 'clean ours fresh\n')
   t.equal(cluster.containers('b').length, 1)
 })
 
@@ -109,10 +118,15 @@ t.test('a removed hypervisor ends its programs and loses the transfer key, and i
     (await fleet.agent('a').client.call('secret-list')).items.find(({ name }) => name === 'placement.transfer')?.version
   t.match(programs().join(), 'dnsmasq')
   t.equal(await keyVersion(), 1)
+  await admin('app run shop web --detach -- sh -c sleep\t9999') // The removal may cut its start short.
   t.match((await admin('node remove b --force --reason sold --yes')).stderr, 'any replicas on b shut down')
   await until('the end of its agent', async () => !isAlive(fleet.agent('b').pid))
   t.strictSame(cluster.containers('b'), [])
   await until('the end of its resolver and its tunnel', async () => programs().length === 0)
+  const onHost = (...words: string[]): string =>
+    execFileSync('env', [...network.prefix('b'), ...words], { encoding: 'utf8' })
+  t.notMatch(onHost('ip', '-brief', 'link'), /^h[gn]/m)
+  t.notMatch(onHost('nft', 'list', 'tables'), /hivemind-hn/)
   await until('a new transfer key', async () => await keyVersion() === 2)
 
   expectOk(await fleet.run('b', ['agent', 'reset', '--yes']))

@@ -9,6 +9,7 @@ import { settingsClash } from '../rollout/resources/route-settings.ts'
 import { ROUTED_REPLICAS_MAX } from '../rollout/services/replica-set.ts'
 import type { NamedSpec } from '../state/applications.ts'
 import { type Ingress, ingressesOf, networkName, TAGS, volumeResource } from '../state/names.ts'
+import { handOverCommand } from '../state/ownership.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
 
@@ -43,11 +44,13 @@ const missingVolumes = ({ spec }: NamedSpec, app: string, snapshot: Snapshot): r
   .filter(volume => volume.external && snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume)) === undefined)
   .map(({ name }) => `there is no volume ${name}, which is external; add it first: hivemind volume define ${name}`)
 
-function describeOwner ({ kind, name, tags }: ResourceRow, app: string): string {
+function describeOwner (row: ResourceRow, app: string): string {
+  const { kind, name, tags } = row
   const owner = tags[TAGS.app]
   return owner !== undefined
     ? `${kind}/${name} belongs to the application ${owner}`
-    : `${kind}/${name} exists, and is not part of the application. Remove it, or give it the tag ${TAGS.app}=${app}`
+    : `${kind}/${name} exists, and is not part of the application. Remove it, or check it and, as an admin, ` +
+      `hand it over: ${handOverCommand(row, app)}`
 }
 
 function routeProblem (ingress: Ingress, app: string, snapshot: Snapshot): string | null {

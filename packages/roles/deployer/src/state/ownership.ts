@@ -123,7 +123,7 @@ const tagsOption = (tags: ResourceRow['tags']): string =>
   `--tags ${Object.entries(tags).map(pair => pair.join('=')).filter(text => /^[\w./=-]+$/.test(text)).join()}`
 
 export const handOverCommand = (row: ResourceRow, app: string): string => row.kind === GUEST_KINDS.guest
-  ? `hivemind vm define ${row.name} ${tagsOption(row.tags)}`
+  ? `hivemind vm define ${row.name} ${tagsOption({ ...row.tags, [TAGS.app]: app })}`
   : `hivemind resource change ${labelOf(row)} ${tagsOption({ ...row.tags, ...handedTo(app) })}`
 
 export const admitCommand = ({ name, tags }: ResourceRow): string =>

@@ -82,12 +82,20 @@ function storedVariables (
   const { current, onTrial } = setsOf(name, application?.app, rows)
   const [stored = [], tried = []] = [current, onTrial]
     .map(set => set?.changes.flatMap(({ author, names }) => isActor(author, actor) ? names : []))
-  const unset = (names: readonly string[], what: string): Leftover[] => names.length === 0
-    ? []
-    : [{ what: `${name}: ${what}`, command: `hivemind app env unset ${name} ${names.toSorted().join(' ')}` }]
+  const env = (verb: string, names: string): string => `hivemind app env ${verb} ${name} ${names}`
+  const unset = (names: readonly string[], what: string): Leftover[] => {
+    if (names.length === 0) return []
+    if (application === undefined || application.app.removing === true)
+      return [{ what: `${name}: variables ${what}`, command: env('unset', names.toSorted().join(' ')) }]
+    // Only the deployer can read which variables the file requires, and it refuses to unset those.
+    return names.toSorted().map(one => ({
+      what: `${name}: a variable ${what}. The second command asks for a new value; run only that if you need ${one}`,
+      command: `${env('unset', one)} || ${env('set', one)}`
+    }))
+  }
   return [
-    ...unset(stored, 'the variables that it stored. Give those that you need a new value with "app env set" instead'),
-    ...unset(tried.filter(one => !stored.includes(one)), 'the variables of its rollout, if that has passed')
+    ...unset(stored, 'that it stored'),
+    ...unset(tried.filter(one => !stored.includes(one)), 'of its rollout, if that has passed')
   ]
 }
 
