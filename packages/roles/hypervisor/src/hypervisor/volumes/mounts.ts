@@ -28,7 +28,7 @@ export async function unmountAt (point: string): Promise<void> {
   const file = device === undefined ? '' : backingFileOf(device)
   while (isMounted(point)) await run('umount', [point])
   rmdirSync(point)
-  if (device !== undefined && file !== '') await waitForRelease(device, file)
+  if (device !== undefined && loopAttribute(device, 'autoclear') === '1\n') await waitForRelease(device, file)
 }
 
 /**
@@ -59,9 +59,11 @@ async function refuseDiscards (device: string): Promise<void> {
 }
 
 /** It ends with a newline, and is empty for a device without a file. */
-export function backingFileOf (device: string): string {
-  try { return readFileSync(join('/sys/block', basename(device), 'loop/backing_file'), 'utf8') } catch { return '' }
+function loopAttribute (device: string, name: string): string {
+  try { return readFileSync(join('/sys/block', basename(device), 'loop', name), 'utf8') } catch { return '' }
 }
+
+export const backingFileOf = (device: string): string => loopAttribute(device, 'backing_file')
 
 /** The former path of a loop device's file, if that was deleted. */
 export const deletedFileOf = (device: string): string | undefined =>
