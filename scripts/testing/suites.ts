@@ -86,6 +86,7 @@ const scenarios = (names: string): string[] => names.trim().split(/\s+/).map(nam
 /** They check how soon something happens, or that a timeout does not fire, so other files must not delay them. */
 export const ABOUT_TIMING: readonly string[] = scenarios(`
   cluster/degraded faults/partitions faults/stopped-leader faults/stuck-disk
+  upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/previous-release
 `)
 
 export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)
@@ -93,7 +94,7 @@ export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)
 /** Files and folders. The upgrade from the previous release also restores a backup and promotes a standby. */
 export const ALWAYS_IN_GATE: readonly string[] = [
   'test/security/', ...inPackage('sim', 'simulations'), ...scenarios(`
-    upgrade/first-release upgrade/second-release upgrade/third-release upgrade/previous-release
+    upgrade/first-release upgrade/third-release upgrade/previous-release
     faults/failing-sync faults/frozen-disk faults/full-disk faults/full-disk-restart faults/full-disk-roles
     faults/partitions faults/power-cut faults/role-holders faults/stopped-leader faults/stuck-disk faults/wrong-clock
     faults/mixed
