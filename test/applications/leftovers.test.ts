@@ -34,9 +34,8 @@ const admin = async (line: string, input = ''): Promise<CommandResult> =>
   expectOk(await cluster.run(line.split(' '), 'a', input))
 const withToken = async (line: string, input = ''): Promise<CommandResult> =>
   expectOk(await run(line.split(' '), undefined, { env, input }))
-const inside = async (script: string): Promise<string> => expectOk(
-  await run(['app', 'exec', 'shop', 'web', '--data-dir', fleet.agent('a').dataDir, '--', 'sh', '-c', script])
-).stdout
+const inside = async (script: string): Promise<string> =>
+  expectOk(await fleet.run('a', ['app', 'exec', 'shop', 'web', '--', 'sh', '-c', script])).stdout
 const commandsIn = ({ stderr }: CommandResult): string[] => stderr.match(/(?<=^ {2}hivemind ).*/gm) ?? []
 
 /** @returns an archive whose file `/origin` has that name */
@@ -118,7 +117,8 @@ t.test('a removed hypervisor ends its programs and loses the transfer key, and i
     (await fleet.agent('a').client.call('secret-list')).items.find(({ name }) => name === 'placement.transfer')?.version
   t.match(programs().join(), 'dnsmasq')
   t.equal(await keyVersion(), 1)
-  await admin('app run shop web --detach -- sh -c sleep\t9999') // The removal may cut its start short.
+  // The removal may cut its start short.
+  expectOk(await fleet.run('a', ['app', 'run', 'shop', 'web', '--detach', '--', 'sh', '-c', 'sleep 9999']))
   t.match((await admin('node remove b --force --reason sold --yes')).stderr, 'any replicas on b shut down')
   await until('the end of its agent', async () => !isAlive(fleet.agent('b').pid))
   t.strictSame(cluster.containers('b'), [])

@@ -206,7 +206,10 @@ export class Fleet {
 
   /** Run a command against an agent. */
   run (name: string, words: readonly string[], given: RunOptions = {}): Promise<CommandResult> {
-    return run([...words, '--data-dir', this.agent(name).dataDir], this.agent(name).hivemind, given)
+    const { dataDir, hivemind } = this.agent(name)
+    // After `--` it would be no option, and the command would turn to the agent of this machine.
+    const end = words.includes('--') ? words.indexOf('--') : words.length
+    return run(words.toSpliced(end, 0, '--data-dir', dataDir), hivemind, given)
   }
 
   /** kill -9, and wait until the process is gone. */
