@@ -16,6 +16,7 @@ import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from 
 import { receiveAsk } from './definition/asks.ts'
 import type { Role } from './definition/definition.ts'
 import type { ReleaseReason } from './definition/hooks.ts'
+import { LOSSES_ASK, limitLosses, type ProposedChange } from './definition/losses.ts'
 import { errorFrom, errorOf } from './errors.ts'
 import {
   AgentDouble, answerMembership, type CauseAndReason, causeAndReason, eventsIn, SecretsDouble, withoutReadiness
@@ -26,6 +27,7 @@ import type { Metric } from './monitoring/metrics.ts'
 import type { CheckedProblem } from './monitoring/problems.ts'
 import type { AskTerms } from './protocol/messages.ts'
 import type { ActionRequest, ActionResult } from './runner/actions.ts'
+import { isStream } from './runner/ask-server.ts'
 import type { RunnerEvent } from './runner/host.ts'
 import { Runner } from './runner/runner.ts'
 import type { Cluster, LogPosition, RoleFact, RoleState, Self } from './state/state.ts'
@@ -201,6 +203,21 @@ export class Harness {
     const given = typeof terms === 'boolean' ? { readsOnly: terms } : terms
     if (given.standby === true) this.#runner.apply(this.#sent.changesTo(structuredClone(this.#state)))
     return await this.#runner.ask(name, input, { readsOnly: false, ...given, signal: new AbortController().signal })
+  }
+
+  /** What the role says that a change would take away. */
+  async losses (change: ProposedChange): Promise<readonly string[]> {
+    return await this.ask(LOSSES_ASK, { changes: [change] }) as readonly string[]
+  }
+
+  /** What the dry run of a request finds that it would take away. */
+  async lossesOfAsk (name: string, input: unknown = {}): Promise<readonly string[]> {
+    const found: Array<readonly string[]> = []
+    const answer = await this.#runner.ask(name, input, {
+      readsOnly: false, dryRun: true, signal: new AbortController().signal, announced: losses => found.push(losses)
+    })
+    if (isStream(answer)) for await (const _value of answer);
+    return limitLosses(found.flat())
   }
 
   /** Let it receive a broadcast. @throws what its function throws, as `ask` does */

@@ -20,6 +20,7 @@ export {
   type ConfigCheck, defineRole, type Role, type RoleDefinition, type Sample, type TrackingRoleDefinition
 } from './definition/definition.ts'
 export type { Action, ReleaseReason, ResourceVerdict, ResourceWrite, Sleep } from './definition/hooks.ts'
+export type { ProposedChange } from './definition/losses.ts'
 export type { ProgramInput } from './definition/program.ts'
 export type { Manifest } from './manifest/manifest.ts'
 export { type NeedsOfRoles, portProblem, type RolePort, type SystemPackages } from './manifest/node-needs.ts'

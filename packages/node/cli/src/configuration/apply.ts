@@ -5,7 +5,7 @@
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, errorOf, usageError } from '@hivemind/command'
 import type { ConfigurationOptions } from '@hivemind/command/clients'
-import { confirm } from '@hivemind/command/input'
+import { announce, confirm } from '@hivemind/command/input'
 import { readText } from '@hivemind/compose'
 import { compare } from './changes.ts'
 import { FILE_LIMITS, readConfiguration } from './file.ts'
@@ -15,8 +15,9 @@ import { loadSections, readCluster } from './sections/index.ts'
 import { isTeamKind } from './sections/team-kinds.ts'
 
 export async function planConfiguration (context: Context, options: ConfigurationOptions): Promise<ExitCode> {
-  const { summarise } = await makePlan(context, options, true)
+  const { plan, summarise } = await makePlan(context, options, true)
   context.output.show(resultOf(summarise(), planLines))
+  await announce(context, plan.losses, { dryRun: true })
   return EXIT.ok
 }
 
@@ -26,10 +27,11 @@ export async function applyConfiguration (context: Context, options: Configurati
   const { source = '', steps } = summarise()
   if (output.form === 'table') output.show(resultOf(summarise(), planLines))
   const removals = steps.filter(({ change }) => actionOf(change) === 'remove').length
+  await announce(context, plan.losses, { yes: options.yes === true || removals > 0 })
   if (removals > 0)
     await confirm(context, options.yes === true, source, `remove ${removals} of the things that ${source} has created`)
   try {
-    await plan.write()
+    await plan.write(async losses => await announce(context, losses, { yes: options.yes }))
   } catch (error) {
     if (!(error instanceof HivemindError) || !plan.steps.some(({ state }) => state === 'done')) throw error
     output.show(resultOf(summarise(), outcomeLines))

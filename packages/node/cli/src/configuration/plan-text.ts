@@ -30,8 +30,8 @@ const nameOf = ({ section, key }: Change) => ({ section: section.path.join('.'),
 
 export function resultOf (summary: Summary, text: (summary: Summary, style: Style) => readonly string[]): Result {
   const { source = null, steps, unchanged, prunable, missingSecrets } = summary
-  const changes = steps.map(({ change, state, notes }) =>
-    ({ action: actionOf(change), ...nameOf(change), fields: fieldsOf(change), state, notes }))
+  const changes = steps.map(({ change, state, notes, losses }) =>
+    ({ action: actionOf(change), ...nameOf(change), fields: fieldsOf(change), state, notes, ...losses && { losses } }))
   const item = { source, changes, unchanged, prunable: prunable.map(nameOf), missingSecrets }
   return { kind: 'ConfigurationPlan', item, text: style => text(summary, style).join('\n') }
 }

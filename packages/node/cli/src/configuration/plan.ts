@@ -22,6 +22,8 @@ export interface Step {
   /** `unchecked`: the dry run follows when the roles are written. `waiting`: no node has the role that must do it. */
   state: 'planned' | 'unchecked' | 'waiting' | 'done' | 'failed'
   notes: readonly string[]
+  /** What the change takes away. */
+  losses?: readonly string[]
 }
 
 export class Plan {
@@ -36,6 +38,11 @@ export class Plan {
   }
 
   get steps (): readonly Step[] { return [...this.#steps.values()] }
+
+  /** What the changes that are ready to be written take away. */
+  get losses (): readonly string[] {
+    return this.steps.flatMap(({ state, losses = [] }) => state === 'planned' ? losses : [])
+  }
 
   /**
    * Give every change a dry run.
@@ -65,14 +72,21 @@ export class Plan {
     })
   }
 
-  /** Write all changes, until one fails. @throws {HivemindError} the steps tell what was done */
-  async write (): Promise<void> {
+  /**
+   * Write all changes, until one fails.
+   *
+   * @param announce - gets the losses of the changes that could be checked only after the roles were written
+   * @throws {HivemindError} the steps tell what was done
+   */
+  async write (announce: (losses: readonly string[]) => Promise<void>): Promise<void> {
+    const known = new Set(this.losses)
     const session = { ...this.#session, isDryRun: false }
     const changedRoles = this.#roleChanges.filter(change => this.#steps.has(change))
     await this.#write(changedRoles)
     const unready = await roles.settle?.(changedRoles, session) ?? null
     if (unready !== null) throw new HivemindError(errorOf('HIVE_CLI_PARTLY_APPLIED', unready))
     await this.#dryRun(this.#changesIn('unchecked', 'waiting'), [], () => false)
+    await announce(this.losses.filter(loss => !known.has(loss)))
     await this.#write(this.#changesIn('planned'))
   }
 
@@ -89,8 +103,9 @@ export class Plan {
   async #dryRun (
     changes: readonly Change[], problems: Remark[], handles: (change: Change, error: HivemindError) => boolean
   ): Promise<void> {
-    for (const [change, { error, notes, spec }] of await this.#perform(changes, true)) {
-      if (error === undefined) this.#accept(change, notes, spec)
+    for (const [change, outcome] of await this.#perform(changes, true)) {
+      const { error } = outcome
+      if (error === undefined) this.#accept(change, outcome)
       else if (isTransient(error)) throw error
       else if (handles(change, error)) continue
       else if (error.code === 'HIVE_ROLE_ELSEWHERE' && change.wanted !== undefined)
@@ -109,10 +124,11 @@ export class Plan {
         this.#set(change, 'waiting', ['it stays until the other changes of its section are made'])
   }
 
-  #accept (change: Change, notes: readonly string[] | undefined, spec: Spec | undefined): void {
+  #accept (change: Change, { notes, losses = [], spec }: Outcome): void {
     const { wanted, present } = change
     this.#set(change, 'planned', notes)
     const step = this.#steps.get(change)
+    if (step !== undefined && losses.length > 0) step.losses = losses
     if (spec === undefined || wanted === undefined || step === undefined) return
     if (isSame(spec, present?.spec)) this.#steps.delete(change)
     else step.change = { ...change, wanted: { ...wanted, spec } }

@@ -4,10 +4,10 @@ import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { commandPermission } from '@hivemind/catalogue'
 import { type AnyCommand, type Context, type Operand, type OptionTable, usageError } from '@hivemind/command'
 import type { CommandOverride } from '@hivemind/command/clients'
-import { confirmOnTerminal } from '@hivemind/command/input'
+import { announce, confirmOnTerminal } from '@hivemind/command/input'
 import { checkOption, reasonOption, showOrWatch, yesOption } from '@hivemind/command/output'
 import {
-  answerResult, answerTextOf, fromLogNote, holdersElsewhere, isRow, noTtyOption, onOption, outputLine,
+  answerResult, answerTextOf, fromLogNote, holdersElsewhere, isRow, lossesOfAsk, noTtyOption, onOption, outputLine,
   type PipeOptions, refusedIn, requestIn,runPipe, runTerminal, type SendOptions, sendCommand, showAnswer
 } from '@hivemind/command/roles'
 import { ROLE_CLIENTS } from '../generated/role-clients.ts'
@@ -48,9 +48,16 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
         throw usageError(`"${name}" cannot be tried with --dry-run`, 'Remove --dry-run to run it.')
       const risk = command.riskyFlag
       const destroys = risk !== undefined && input[risk.flag] === true ? risk.action : destructionOf(command, operands)
-      if (destroys !== null && given['dry-run'] !== true)
-        await confirmOnTerminal(context, given['yes'] === true, operands[0] ?? 'yes', destroys)
       const reason = 'reason' in standard ? given['reason'] : undefined
+      const yes = given['yes'] === true
+      // The first call chooses the agent for the whole command.
+      if (command.writesNode === true && given['on'] === undefined) await context.client('this-agent')
+      if (command.announces === true) {
+        const losses = await lossesOfAsk(context, { role, ask: command.ask, input, on: given['on'], reason })
+        await announce(context, losses, { yes: yes || destroys !== null, dryRun: given['dry-run'] === true })
+      }
+      if (destroys !== null && given['dry-run'] !== true)
+        await confirmOnTerminal(context, yes, operands[0] ?? 'yes', destroys)
       const terminal = 'no-tty' in standard && { noTty: given['no-tty'] === true }
       return await runCommand(context, role, command, input, { on: given['on'], reason, dryRun, ...terminal })
         .catch((error: unknown) => { throw inTermsOfOptions(error, `${role} ${command.ask}: `, named) })
@@ -71,7 +78,8 @@ function destructionOf (command: RoleCommand, operands: readonly string[]): stri
 const standardOptions = (command: OverriddenCommand): OptionTable => ({
   ...command.dryRun === true && { 'dry-run': checkOption },
   ...writes(command) && !isSession(command) && { reason: reasonOption },
-  ...(destructionOf(command, []) !== null || command.riskyFlag !== undefined) && { yes: yesOption },
+  ...(destructionOf(command, []) !== null || command.riskyFlag !== undefined || command.announces === true) &&
+    { yes: yesOption },
   ...command.pipe !== undefined && { 'no-tty': noTtyOption },
   on: onOption
 })
@@ -87,8 +95,6 @@ async function runCommand (
 ): Promise<ExitCode> {
   const { terminal, pipe, explain, send = sendCommand } = command
   const isAll = how.on === 'all'
-  // The first call chooses the agent for the whole command.
-  if (command.writesNode === true && how.on === undefined) await context.client('this-agent')
   if (terminal !== undefined) return await runTerminal(context, role, { ...command, terminal }, input, how.on)
   if (pipe !== undefined) return await runPipe(context, role, { ...command, pipe }, input, how)
   const choosesHolder = command.readsNode === true && !writes(command) && how.on === undefined

@@ -36,10 +36,10 @@ t.test('a route is not pruned while its replacement waits for a balancer', async
   const { plan, written } = renaming(() => hasBalancer ? null : { code: 'HIVE_ROLE_ELSEWHERE', retry: 'yes' })
   await plan.check(false)
   t.same(plan.steps.map(({ state }) => state), ['waiting', 'waiting'])
-  await plan.write()
+  await plan.write(async () => {})
   t.same(written, [])
   hasBalancer = true
-  await plan.write()
+  await plan.write(async () => {})
   t.same(written, ['new', 'old'])
 })
 

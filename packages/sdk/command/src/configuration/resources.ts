@@ -6,6 +6,7 @@
 import type { Resource } from '@hivemind/api'
 import { shippedRoleOf } from '@hivemind/catalogue'
 import { dryRunOf } from '../output/reply.ts'
+import { lossesOfWrite } from '../roles/losses.ts'
 import type { Change, Cluster, Outcome, Present, Session, Spec } from './section.ts'
 
 /** The tag that names the configuration which created a resource. `apply --prune` removes only its own resources. */
@@ -53,7 +54,7 @@ interface Written {
 
 /** Create or change a resource. */
 export async function writeResource ({ present }: Change, written: Written, session: Session): Promise<Outcome> {
-  const { client, reason, isDryRun } = session
+  const { context, client, cluster, reason, isDryRun } = session
   const terms = { reason, ...dryRunOf(isDryRun) }
   if (present?.row === undefined)
     await client.call('resource-create', { body: { ...written, tags: sourceTags(session), ...terms } })
@@ -61,11 +62,13 @@ export async function writeResource ({ present }: Change, written: Written, sess
     const body = { definition: written.definition, version: present.version, ...terms }
     await client.call('resource-change', { params: { name: present.row.id }, body })
   }
-  return {}
+  return isDryRun ? { losses: await lossesOfWrite(context, cluster.roles, present?.row ?? null, written) } : {}
 }
 
-export async function removeResource ({ present }: Change, { client, reason, isDryRun }: Session): Promise<Outcome> {
-  if (isDryRun || present?.row === undefined) return {}
+export async function removeResource ({ present }: Change, session: Session): Promise<Outcome> {
+  const { context, client, cluster, reason, isDryRun } = session
+  if (present?.row === undefined) return {}
+  if (isDryRun) return { losses: await lossesOfWrite(context, cluster.roles, present.row, null) }
   const { id: name, version } = present.row
   await client.call('resource-remove', { params: { name }, query: { version, reason } })
   return {}

@@ -1,8 +1,9 @@
-/** Asks the user to confirm a destructive action. */
+/** Tells the user what a command takes away, and asks to confirm a destructive action. */
 import type { Interface, ReadLineOptions } from 'node:readline/promises'
 import { HivemindError } from '@hivemind/base'
 import type { Context } from '../context.ts'
 import { errorOf } from '../errors.ts'
+import { printable } from '../terminal/style.ts'
 
 /** node:readline is loaded on first use, because most commands never ask anything. */
 export const openPrompt = (options: ReadLineOptions): Interface =>
@@ -51,4 +52,20 @@ export async function agrees (context: Context, question: string): Promise<boole
   } finally {
     keyboard.close()
   }
+}
+
+/**
+ * Say what a command is about to take away. Only a user at a terminal is asked, so a script goes on.
+ *
+ * @param losses - each completes "this ...", such as "ends 2 sessions of ada"
+ * @throws {HivemindError} HIVE_CLI_UNCONFIRMED if the user does not agree
+ */
+export async function announce (
+  context: Context, losses: readonly string[],
+  { yes, dryRun }: { readonly yes?: boolean | undefined, readonly dryRun?: boolean | undefined }
+): Promise<void> {
+  for (const loss of new Set(losses)) context.progress.print(`warning: this ${printable(loss)}`)
+  if (losses.length === 0 || yes === true || dryRun === true || !canAsk(context)) return
+  if (await agrees(context, 'Go on?')) return
+  throw new HivemindError(errorOf('HIVE_CLI_UNCONFIRMED', 'the answer was not yes', { hint: 'Add --yes, or answer y.' }))
 }

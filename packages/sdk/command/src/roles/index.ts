@@ -2,6 +2,7 @@
 export * from './answer-text.ts'
 export * from './answers.ts'
 export * from './cross-check.ts'
+export * from './losses.ts'
 export * from './pipe.ts'
 export * from './readiness.ts'
 export * from './requests.ts'

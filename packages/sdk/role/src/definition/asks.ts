@@ -26,6 +26,8 @@ export interface AskContext<Config, View = unknown> extends Context<Config, View
   readonly caller: Caller
   /** Whether the caller gave `--dry-run`. Writes are then checked and not made, and broadcasts are not sent. */
   readonly dryRun: boolean
+  /** In a dry run, say what the ask would take away beyond what `losses` finds. Each text completes "this ...". */
+  readonly announce: (...losses: readonly string[]) => void
   /**
    * False while an ask with `fromLog` is answered in place of a holder that is down. Then `reconcile` has not run in
    * this process, and facts of nodes may be missing from the view.
@@ -42,6 +44,8 @@ export interface AskOptions<Input = never, View = never> extends PermissionOptio
   readonly fromLog?: boolean
   /** Whether it changes nothing if `context.dryRun` is set. Without it, `--dry-run` is refused. */
   readonly dryRun?: boolean
+  /** Whether its command sends a dry run first, to tell the user what it takes away. It needs `dryRun`. */
+  readonly announces?: boolean
   /**
    * An ask that changes something is in the audit log with its caller, and without its input. A function says what it
    * is about, such as a name, and nothing secret. False leaves it out, for keystrokes and the like.

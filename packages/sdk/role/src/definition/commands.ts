@@ -133,6 +133,8 @@ export interface RoleCommand {
   readonly confirm?: string
   /** Whether its ask can be tried without an effect. */
   readonly dryRun?: true
+  /** Whether it is tried first, to tell what it takes away. */
+  readonly announces?: true
   /** Whether it works while no holder answers. */
   readonly fromLog?: true
   /** Whether it only reads, and its answer is about the node that gives it. */
@@ -173,12 +175,13 @@ export const readCommands = (
   if (unknown !== undefined) fail(`the input of ${asked} has no field "${unknown}"`)
   const taken = fields.flatMap(one => [one.name, one.option ?? '']).find(word => GLOBAL_OPTIONS.includes(word))
   if (taken !== undefined) fail(`--${taken} is an option of every command`)
-  const [dryRun, fromLog, readsNode] = [ask.dryRun, ask.fromLog, ask.reads && ask.local]
+  if (ask.announces === true && ask.dryRun !== true) fail(`${asked} has announces, and so needs dryRun`)
+  const [dryRun, announces, fromLog, readsNode] = [ask.dryRun, ask.announces, ask.fromLog, ask.reads && ask.local]
     .map(flag => flag === true || undefined)
   const writesNode = (ask.local === true && !ask.reads && rest.next === undefined) || undefined
   const permission = permissionOf(ask)
   return withoutUndefined({
-    name, ask: asked, reads: ask.reads, permission, fields, ...rest, dryRun, fromLog, readsNode, writesNode
+    name, ask: asked, reads: ask.reads, permission, fields, ...rest, dryRun, announces, fromLog, readsNode, writesNode
   })
 })
 

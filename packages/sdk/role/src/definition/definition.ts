@@ -20,6 +20,7 @@ import {
   type Action, type AnyAction, manifestAction, type Release, type ReleaseDetails, type ReleaseReason,
   type ResourceVerdict, type ResourceWrite, releaseOf, runAction, type Sleep, sleepOf
 } from './hooks.ts'
+import { type Losses, lossesAsk } from './losses.ts'
 import { type Program, type ProgramInput, separatePrograms } from './program.ts'
 import { type Interval, LAST_RUN_KIND, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'
 
@@ -71,6 +72,8 @@ export interface RoleDefinition<
   readonly checkResource?: (
     resource: ResourceRow, view: NoInfer<View>, config: z.output<Schema>, write: ResourceWrite
   ) => ResourceVerdict
+  /** Say what a change would take away, given the present view and settings. It must be pure; viewers can ask it. */
+  readonly losses?: Losses<z.output<Schema>, NoInfer<View>>
   /** Select the part of the state that matters. It must be pure, and return JSON. */
   readonly select: (state: RoleState, config: z.output<Schema>) => View
   /**
@@ -177,6 +180,7 @@ export interface Role {
   readonly checkResource?: (
     resource: ResourceRow, view: unknown, config: unknown, write?: ResourceWrite
   ) => ResourceVerdict
+  readonly losses?: Losses
   readonly select: (state: RoleState, config: unknown) => unknown
   /** Absent for roles that select their view from the whole state. */
   readonly track?: (config: unknown) => StateTracker<unknown>
@@ -231,7 +235,7 @@ export function defineRole<
     config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
     commands = {}, samples = [{ state: {} }], actions, processes = {}, kinds = {}, release, releaseMs, every = {},
     schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, problems,
-    metrics, ports, sleep, pending, endsChildren, stallMs, ...rest
+    metrics, ports, sleep, pending, endsChildren, stallMs, losses, ...rest
   } = { track: undefined, ...definition }
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
@@ -242,15 +246,17 @@ export function defineRole<
   if ('code' in manifest) throw new HivemindError(manifest)
   type Config = z.output<Schema>
   type Given = Context<Config, NoInfer<View>>
+  const checks = checksOf({ checkConfig, checkResource, initialConfig, losses })
   return {
     mark: MARK, manifest, samples, systemPackages, configSchema: schema, problems, metrics, ports,
-    commands: readCommands(commands, asks as Role['asks']), ...broadcastsOf(broadcasts, receives, asks as Role['asks']),
+    commands: readCommands(commands, asks as Role['asks']),
+    ...broadcastsOf(broadcasts, receives, { ...asks as Role['asks'], ...lossesAsk(checks, schema) }),
     readConfig (raw) {
       const read = schema.safeParse(raw)
       if (read.success) return { config: read.data }
       return { refusal: errorOf('HIVE_ROLE_CONFIG', `${manifest.name}: ${describeIssue(read.error)}`) }
     },
-    ...checksOf({ checkConfig, checkResource, initialConfig }),
+    ...checks,
     select: (state, config) => select?.(state, config as Config) ?? null,
     ...track === undefined ? {} : { track: (config: unknown) => track(config as Config) },
     reconcile: async (view, context) => { await reconcile(view as View, context as Given) },
@@ -272,11 +278,11 @@ function withLastRuns<Input extends Pick<ManifestInput, 'holders' | 'proposes'>>
   return { ...input, proposes: { ...proposes, resources: [...proposes.resources ?? [], LAST_RUN_KIND] } }
 }
 
-type Checks = Pick<Role, 'checkConfig' | 'checkResource' | 'initialConfig'>
+type Checks = Pick<Role, 'checkConfig' | 'checkResource' | 'initialConfig' | 'losses'>
 
 /** The runner passes the settings and the view that the role made itself. */
 const checksOf = (
-  { checkConfig, checkResource, initialConfig }: Readonly<Record<keyof Checks, unknown>>
+  { checkConfig, checkResource, initialConfig, losses }: Readonly<Record<keyof Checks, unknown>>
 ): Checks => ({
   ...checkConfig === undefined ? {} : {
     checkConfig: async (config, node) => await (checkConfig as NonNullable<Checks['checkConfig']>)(config, node)
@@ -285,6 +291,7 @@ const checksOf = (
     checkResource: (resource, view, config, write = {}) =>
       (checkResource as NonNullable<Checks['checkResource']>)(resource, view, config, write)
   },
+  ...losses === undefined ? {} : { losses: losses as Losses },
   ...initialConfig === undefined ? {} : { initialConfig: initialConfig as NonNullable<Checks['initialConfig']> }
 })
 

@@ -221,12 +221,13 @@ export const fromRole = z.discriminatedUnion('type', [
   z.object({ type: z.literal('observe'), seen: z.record(id, z.unknown()) }),
   /**
    * `streams`: the values follow on request (runner/ask-server.ts); with `isList`, they are one answer that is too long
-   * for a line. `written`: the last write of the ask.
+   * for a line. `written`: the last write of the ask. `losses`: what a dry run has found that the ask takes away.
    */
   z.object({
     type: z.literal('answered'), id: index, value: z.unknown(),
     refusal: error.extend({ notFound: z.boolean().optional() }).nullable(),
-    streams: z.boolean().optional(), isList: z.boolean().optional(), written: position.optional()
+    streams: z.boolean().optional(), isList: z.boolean().optional(), written: position.optional(),
+    losses: z.array(text).optional()
   }),
   /** `reconcilingMs`: how long the present `reconcile` has been running; 0 for none. */
   z.object({

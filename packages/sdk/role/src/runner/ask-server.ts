@@ -5,6 +5,7 @@
  * only as fast as the caller reads.
  */
 import { EXIT } from '@hivemind/base'
+import { limitLosses } from '../definition/losses.ts'
 import { roleError } from '../errors.ts'
 import {
   CHECK_RESOURCE, checkedResource, END_STREAM, type FromAgent, type FromRole, LIST_COMMANDS, LIST_METRICS,
@@ -37,7 +38,7 @@ export class AskServer {
       if (value === STREAMS) return { type: 'answered', id, value: null, refusal: null, streams: true }
       isDone = true
       const size = JSON.stringify(value).length
-      if (size <= ANSWER_MAX) return { type: 'answered', id, value, refusal: null, ...writes }
+      if (size <= ANSWER_MAX) return { type: 'answered', id, value, refusal: null, ...reportOf(writes) }
       const most = Array.isArray(value) ? LIST_MAX : ANSWER_MAX
       if (!Array.isArray(value) || size > most)
         throw new Error(`the answer has ${size} characters, at most ${most} are allowed`)
@@ -72,7 +73,13 @@ export class AskServer {
     const cancel = new AbortController()
     const { signal: revoked } = this.#runner
     const answer = await this.#runner.ask(ask, input, {
-      ...terms, signal: cancel.signal, wrote: position => { writes.written = position }
+      ...terms, signal: cancel.signal, wrote: position => { writes.written = position },
+      announced (losses) {
+        for (const loss of losses) {
+          writes.losses ??= []
+          writes.losses.push(loss)
+        }
+      }
     })
     if (!isStream(answer)) return answer
     if (terms.standby === true) throw roleError('HIVE_ROLE_ELSEWHERE', `only a holder streams the answer to "${ask}"`)
@@ -86,8 +93,11 @@ async function * itemsOf (list: readonly unknown[]): AsyncGenerator<unknown, voi
 /** The answer is a stream. */
 const STREAMS = Symbol('streams')
 
-/** The last write of an ask so far. */
-export interface AskWrites { written?: LogPosition }
+/** The last write of an ask so far; or, in a dry run, what it would take away. */
+export interface AskWrites { written?: LogPosition, losses?: string[] }
+
+const reportOf = ({ losses, ...rest }: AskWrites): AskWrites => ({ ...rest, ...losses && { losses: limitLosses(losses) } })
+
 /** Values that were ready, in order. */
 export interface StreamPage extends Readonly<AskWrites> { readonly values: readonly unknown[], readonly done: boolean }
 
@@ -154,13 +164,13 @@ class AskStreams {
       if (next === 'end' || 'error' in next) {
         this.end(id)
         if (next !== 'end') throw stream.writes.written === undefined ? next.error : afterChanges(next.error)
-        return { values, done: true, ...stream.writes }
+        return { values, done: true, ...reportOf(stream.writes) }
       }
       stream.next = null
       values.push(next.value)
       characters += next.characters
     }
-    return { values, done: false, ...stream.writes }
+    return { values, done: false, ...reportOf(stream.writes) }
   }
 
   /** The caller has gone. The generator's `finally` runs as soon as it reaches a `yield`. */

@@ -10,8 +10,9 @@ import {
 } from '../context/queries.ts'
 import type { ResourceQuery } from '../context/resources.ts'
 import { SECRET_REQUEST, SECRET_WRITE_REQUEST } from '../context/secrets.ts'
-import { BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from '../context/writes.ts'
+import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from '../context/writes.ts'
 import type { Ask } from '../definition/asks.ts'
+import type { ProposedChange } from '../definition/losses.ts'
 import { errorFrom, roleError } from '../errors.ts'
 import { type AskTerms, AUDITED_MAX, type Origin } from '../protocol/messages.ts'
 import type { Cluster, LogPosition, ResourceRow, RoleFact, Self } from '../state/state.ts'
@@ -67,16 +68,22 @@ export interface AskCaller extends AskTerms {
   readonly signal: AbortSignal
   /** Gets the position of each write that the ask makes. */
   readonly wrote?: (position: LogPosition) => void
+  /** Gets what a dry run has found that the ask takes away. */
+  readonly announced?: (losses: readonly string[]) => void
 }
 
 const READS: ReadonlySet<string> =
   new Set([ADDRESSES_REQUEST, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SECRET_REQUEST, SILENCE_REQUEST])
 const SKIPPED: ReadonlySet<string> = new Set(['broadcast', SECRET_WRITE_REQUEST])
 
-export const hostForAsk = (host: RunnerHost, caller: AskCaller): RunnerHost =>
+type ResourceChange = ProposedChange & { readonly type: 'resource' }
+type Tried = (change: ResourceChange) => void
+
+/** @param tried - gets each change of a resource that a dry run would make */
+export const hostForAsk = (host: RunnerHost, caller: AskCaller, tried?: Tried): RunnerHost =>
   caller.standby === true
     ? standbyHost(host)
-    : caller.dryRun === true ? dryRunHost(host) : attributingHost(host, caller)
+    : caller.dryRun === true ? dryRunHost(host, tried) : attributingHost(host, caller)
 
 /** Wrap the host so that every write carries the caller's name and reason. */
 export const attributingHost = (
@@ -107,7 +114,7 @@ export function auditAsk (
 }
 
 /** A dry run reads the resources that it has written. The log has none of them, so only the first write is checked. */
-function dryRunHost (host: RunnerHost): RunnerHost {
+function dryRunHost (host: RunnerHost, tried: Tried | undefined): RunnerHost {
   /** By id; null for one that is removed. */
   const pretended = new Map<string, ResourceRow | null>()
   async function read (query: ResourceQuery, fence: number): Promise<ResourceRow | null> {
@@ -122,21 +129,36 @@ function dryRunHost (host: RunnerHost): RunnerHost {
     if (result !== undefined && 'index' in result) return result
     throw new HivemindError(errorFrom(result?.code ?? '', result?.message ?? 'the agent gave no answer'))
   }
+  async function changeBy ({ type, body }: RoleFact, fence: number): Promise<ResourceChange | null> {
+    if (type === 'resource-created') return { type: 'resource', before: null, after: { ...body, version: 1 } }
+    if (type !== 'resource-changed' && type !== 'resource-removed') return null
+    const before = await read({ id: body.id }, fence)
+    if (type === 'resource-removed') return { type: 'resource', before, after: null }
+    const { from, ...fields } = body
+    return { type: 'resource', before, after: { ...fields, kind: before?.kind ?? '', version: from + 1 } }
+  }
+  async function checkAll (batch: BatchInput, fence: number): Promise<BatchAnswer> {
+    const results = await host.request(CHECK_REQUEST, batch, fence) as BatchAnswer
+    if (tried === undefined) return results
+    for (const fact of batch.facts.filter((_fact, at) => 'index' in (results[at] ?? {}))) {
+      const change = await changeBy(fact, fence)
+      if (change !== null) tried(change)
+    }
+    return results
+  }
   return {
     ...host, publish () {}, observe () {},
     async propose (fact, fence, cause) {
       const position = await check(fact, fence, cause)
-      if (fact.type === 'resource-created') pretended.set(fact.body.id, { ...fact.body, version: 1 })
-      if (fact.type === 'resource-removed') pretended.set(fact.body.id, null)
-      if (fact.type !== 'resource-changed') return position
-      const { from, ...fields } = fact.body
-      const { kind = '' } = await read({ id: fields.id }, fence) ?? {}
-      pretended.set(fields.id, { ...fields, kind, version: from + 1 })
+      const change = await changeBy(fact, fence)
+      if (change === null || !('id' in fact.body)) return position
+      pretended.set(fact.body.id, change.after)
+      tried?.(change)
       return position
     },
     async request (name, input, fence) {
       if (name === 'resource') return await read(input as ResourceQuery, fence)
-      if (name === BATCH_REQUEST) return await host.request(CHECK_REQUEST, input, fence)
+      if (name === BATCH_REQUEST) return await checkAll(input as BatchInput, fence)
       if (READS.has(name)) return await host.request(name, input, fence)
       if (SKIPPED.has(name)) return null
       throw roleError('HIVE_ROLE_ASK', `the request "${name}" to the agent cannot be part of a dry run`)

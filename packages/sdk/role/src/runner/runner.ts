@@ -208,10 +208,16 @@ export class Runner {
       throw roleError('HIVE_ROLE_ELSEWHERE', `role ${this.#role.manifest.name} does not work here now`)
     const view = standby ? { value: this.#tracker.view({ self: this.#host.self, degraded: false }) } : this.#view
     const signal = AbortSignal.any([this.signal, caller.signal])
-    const context = this.#context(state, signal, { view, host: hostForAsk(this.#host, caller) })
+    const announce = (...found: readonly string[]): void => { if (dryRun) caller.announced?.(found) }
+    const losses = ask.announces === true ? this.#role.losses : undefined
+    const host = hostForAsk(this.#host, caller, losses && (change => {
+      caller.announced?.(losses(change, view?.value, this.#host.config))
+    }))
+    const context = this.#context(state, signal, { view, host })
     try {
       auditAsk(this.#host, name, ask, input, caller, context)
-      return await ask.answer(input, Object.assign(context, { caller: callerOf(caller), dryRun, isHolder: !standby }))
+      const terms = { caller: callerOf(caller), dryRun, announce, isHolder: !standby }
+      return await ask.answer(input, Object.assign(context, terms))
     } catch (error) { throw askError(error) }
   }
 

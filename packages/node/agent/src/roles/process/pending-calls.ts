@@ -53,14 +53,14 @@ export class PendingCalls {
     }
   }
 
-  answer ({ id, value, refusal: error, streams, isList, written }: FromRole & { type: 'answered' }): void {
+  answer ({ id, value, refusal: error, streams, isList, written, losses }: FromRole & { type: 'answered' }): void {
     const call = this.#calls.get(id)
     if (error !== null) {
       const details = detailsOf(error)
       const { changed = details.changed, notFound } = error
       call?.reject(new HivemindError({ ...details, changed, ...notFound === true && { exit: EXIT.notFound } }))
     } else if (streams === true) call?.resolve(new StreamedAnswer(id, isList === true))
-    else call?.resolve(written === undefined ? value : new WrittenAnswer(value, written))
+    else call?.resolve((written ?? losses) === undefined ? value : new WrittenAnswer(value, written, losses))
   }
 
   /** The process exited, so no answer will come. */
@@ -76,13 +76,15 @@ export function detailsOf ({ code, message }: { readonly code: string, readonly 
   return Object.hasOwn(ERRORS, code) ? errorOf(code as keyof typeof ERRORS, message) : errorFromCode(code, message)
 }
 
-/** The answer to an ask that wrote to the log. */
+/** The answer to an ask that wrote to the log, or whose dry run has found losses. */
 export class WrittenAnswer {
   readonly answer: unknown
-  readonly written: LogPosition
-  constructor (answer: unknown, written: LogPosition) {
+  readonly written: LogPosition | undefined
+  readonly losses: readonly string[] | undefined
+  constructor (answer: unknown, written: LogPosition | undefined, losses: readonly string[] | undefined) {
     this.answer = answer
     this.written = written
+    this.losses = losses
   }
 }
 

@@ -169,6 +169,8 @@ export interface RoleAsk extends AskTerms {
 /** One answer; or a stream of values, which begins with an empty list. `written` is the last write so far. */
 export type AnswerPart = ({ readonly answer: unknown } | { readonly values: readonly unknown[] }) & {
   readonly written?: LogPosition | undefined
+  /** What a dry run has found so far that the ask takes away. */
+  readonly losses?: readonly string[] | undefined
   /** Set if no holder has answered, but a process that only knows the log. */
   readonly fromLog?: true
   /** Set at the start of a stream whose values are the items of one long answer. */
@@ -197,7 +199,8 @@ export async function * answerHere (
     yield { values: [], ...answer.isList && { isList: true } }
     while (!done && !signal.aborted) {
       const page = await ask(NEXT_VALUES).catch(error => { throw withinStream(error, request) }) as StreamPage
-      if (page.values.length > 0) yield { values: page.values, written: page.written }
+      const { values, written, losses } = page
+      if (values.length > 0 || (page.done && losses !== undefined)) yield { values, written, ...losses && { losses } }
       done = page.done
     }
   } finally {

@@ -30,6 +30,8 @@ const roleAnswer = z.object({
   answer: z.json().meta({ description: 'The answer; a list of its values if it is streamed; null with `on=all`.' }),
   node: z.string().optional().meta({ description: 'Name of the member that answered.' }),
   written: lastWrite,
+  losses: z.array(z.string()).optional()
+    .meta({ description: 'What a dry run has found that the request takes away. Each text completes "this ...".' }),
   fromLog: z.boolean().optional().meta({ description: 'True if no holder has answered: this is what the log says.' }),
   answers: z.array(roleAnswerRow).optional().meta({ description: 'The answers of all holders, with `on=all`.' })
 }).meta({ id: 'RoleAnswer' })

@@ -68,6 +68,7 @@ const roleCommands = z.object({
     notes: z.string().optional().meta({ description: 'Field of the answer with sentences to print below it.' }),
     confirm: z.string().optional().meta({ description: 'What it destroys; on a terminal the command asks first.' }),
     dryRun: z.boolean().optional().meta({ description: 'Whether its request can be tried without an effect.' }),
+    announces: z.boolean().optional().meta({ description: 'Whether it is tried first, to tell what it takes away.' }),
     fromLog: z.boolean().optional().meta({ description: 'Whether it works while no holder answers.' }),
     readsNode: z.boolean().optional()
       .meta({ description: 'Whether it reads the node that answers, so that other nodes must name a holder.' }),

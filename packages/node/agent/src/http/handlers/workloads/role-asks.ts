@@ -70,7 +70,8 @@ async function forwardAsk (call: AskCall, request: AskRequest) {
     if (isAll) return one(call, 'RoleAnswer', { role, ask, answer: null, answers: answers.map(rowOf(call)) })
     return one(call, 'RoleAnswer', {
       role, ask, answer: answers[0]?.[1] as RoleAnswer['answer'], node: nameOf(call, first.node),
-      ...writtenOf(last), ...first.part?.fromLog === true && { fromLog: true }
+      ...writtenOf(last), ...first.part?.fromLog === true && { fromLog: true },
+      ...Array.isArray(last?.losses) && { losses: last.losses.map(String) }
     })
   } catch (error) {
     ended.abort()

@@ -1,0 +1,63 @@
+/**
+ * The hook `losses`, with which a role says what a change would take away, and the query through which commands reach
+ * it. A loss is a text that completes "this ...", such as "ends 2 sessions of ada".
+ */
+import * as z from 'zod'
+import { resource } from '../protocol/messages.ts'
+import type { ResourceRow } from '../state/state.ts'
+import type { Ask, AskContext } from './asks.ts'
+import type { ResourceVerdict, ResourceWrite } from './hooks.ts'
+
+export type ProposedChange<Config = unknown> =
+  /** A resource is created, changed or removed. `after` may be invalid, or lack the defaults of its kind. */
+  | { readonly type: 'resource', readonly before: ResourceRow | null, readonly after: ResourceRow | null }
+  /** The role is updated, and has these settings afterwards. */
+  | { readonly type: 'settings', readonly config: Config }
+  /** The holders with these names lose the role. `isLast` tells that no node is left for it. */
+  | { readonly type: 'disabled', readonly nodes: readonly string[], readonly isLast: boolean }
+  /** A node has these tags afterwards. They are null if it leaves the cluster. */
+  | { readonly type: 'node', readonly id: string, readonly name: string, readonly tags: ResourceRow['tags'] | null }
+
+export type Losses<Config = unknown, View = unknown> =
+  (change: ProposedChange<Config>, view: View, config: Config) => readonly string[]
+
+/** It is an ordinary query, so agents of earlier releases pass it on, and roles without the hook refuse it. */
+export const LOSSES_ASK = 'hivemind-losses'
+
+const LOSSES_MAX = 100
+const CHARACTERS_MAX = 1_000
+
+/** Drop repeated losses, and shorten the rest so that they fit into an answer. */
+export function limitLosses (losses: readonly string[]): string[] {
+  const all = [...new Set(losses)]
+  const shown = all.slice(0, LOSSES_MAX).map(loss => loss.slice(0, CHARACTERS_MAX))
+  return all.length > LOSSES_MAX ? [...shown, `takes away ${all.length - LOSSES_MAX} more things`] : shown
+}
+
+interface Hooks {
+  readonly losses?: Losses
+  readonly checkResource?: (row: ResourceRow, view: unknown, config: unknown, write: ResourceWrite) => ResourceVerdict
+}
+
+/** The query of a role that has the hook, by its name. */
+export function lossesAsk ({ losses, checkResource }: Hooks, settings: z.ZodType): Readonly<Record<string, Ask>> {
+  if (losses === undefined) return {}
+  const input = z.object({
+    changes: z.array(z.discriminatedUnion('type', [
+      z.object({ type: z.literal('resource'), before: resource.nullable(), after: resource.nullable() }),
+      z.object({ type: z.literal('settings'), config: settings }),
+      z.object({ type: z.literal('disabled'), nodes: z.array(z.string()), isLast: z.boolean() }),
+      z.object({ type: z.literal('node'), id: z.string(), name: z.string(), tags: resource.shape.tags.nullable() })
+    ])).max(LOSSES_MAX)
+  })
+  const answer = ({ changes }: z.output<typeof input>, { view, config, caller }: AskContext<unknown>): string[] =>
+    limitLosses(changes.flatMap(change => {
+      if (change.type !== 'resource' || change.after === null) return losses(change, view, config)
+      // A write that the role refuses takes nothing away, and neither do the fields that the role puts back.
+      const write = { isAdmin: caller.isAdmin, before: change.before?.definition }
+      const verdict = checkResource?.(change.after, view, config, write)
+      if (typeof verdict === 'string') return []
+      return losses({ ...change, after: { ...change.after, ...verdict } }, view, config)
+    }))
+  return { [LOSSES_ASK]: { input, answer, reads: true, needs: 'viewer', dryRun: true } }
+}
