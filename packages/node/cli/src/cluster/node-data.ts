@@ -2,7 +2,9 @@
 import type { MemberShown } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
+import { announce } from '@hivemind/command/input'
 import { ROLE_CLIENTS } from '../generated/role-clients.ts'
+import { forecastNode } from '../roles/forecast.ts'
 
 const NAMES_SHOWN = 10
 export function listNames (names: readonly string[]): string {
@@ -27,8 +29,10 @@ export function checkNoData ({ name, data = [] }: MemberShown, command: string):
 }
 
 /** Say what the removal of a node stops there, and what it cannot stop. */
-export async function explainRemoval ({ progress }: Context, member: MemberShown): Promise<void> {
+export async function explainRemoval (context: Context, member: MemberShown): Promise<void> {
+  const { progress } = context
   const { name, condition, data = [] } = member
+  await announce(context, await forecastNode(context, member.id, () => null), { yes: true })
   if (data.length > 0) progress.hint(`the data of ${listNames(data)} stays on its disks`)
   if (condition === 'unreachable') {
     return progress.hint(`${name} is unreachable, so its guests and servers may go on with what they last knew. ` +

@@ -29,6 +29,8 @@ const FORMS = [
   new RegExp(`(\\s(?:${OPTIONS})\\s+|\\b[Bb]earer\\s+(?!\\$))(?:"[^"]*"|'[^']*'|[^\\s"']+)`, 'g'),
   new RegExp(`((?:${WORDS}|key)"\\s*:\\s*")(?:[^"\\\\]|\\\\.)+`, 'gi'),
   /(:\/\/[^\s/:@]{0,256}:)[^\s/]+(?=@)/g,
+  // The path of a webhook is its password.
+  /(https:\/\/(?:hooks\.[\w.-]{1,253}|[\w.-]{1,253}\/(?:api\/)?(?:web)?hook(?:s|b2))\/)[^\s"']{16,}/gi,
   /()-----BEGIN [A-Z ]*PRIVATE KEY-----.*/gs
 ]
 /** An option of a command line whose next word is a password. */

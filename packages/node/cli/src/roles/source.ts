@@ -1,4 +1,5 @@
 /** Where the code of a role comes from: packs a directory or tarball, and sends it to the voters. */
+import { shippedRoleAt } from '@hivemind/catalogue'
 import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Client, Role } from '@hivemind/api'
@@ -99,3 +100,8 @@ async function sendArchive (
     progress.step(`distributing the code: ${formatSize(sent)} of ${formatSize(bytes * copies.length)}`)
   }
 }
+
+const originOf = (source: RoleSource): string => shippedRoleAt(source)?.name ?? source.packedFrom ?? source.at
+
+/** Whether two sources are versions of the same code, as far as that is known without loading it. */
+export const isSameOrigin = (one: RoleSource, other: RoleSource): boolean => originOf(one) === originOf(other)

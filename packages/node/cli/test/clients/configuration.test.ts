@@ -237,6 +237,7 @@ t.test('passwords are found in lists, numbers, commands and JSON', t => {
     SECRET_KEY_BASE: 'hunter2', headers: ['Cookie: id=hunter2'], body: '{"a": 1, "apiKey": "hunter2"}',
     command: ['tool', '--api-key', 'hunter2', 'DB_PASS=hunter2', 'password="a hunter2"'],
     shell: ['ipmitool -P hunter2 off', 'curl -H "Authorization: Bearer hunter2"'],
+    urls: ['https://hooks.slack.com/services/T0/B0/hunter2', 'https://discord.com/api/webhooks/123456789/hunter2'],
     pem: 'Bag Attributes\n-----BEGIN PRIVATE KEY-----\nhunter2'
   }
   t.notMatch(JSON.stringify(hide(settings)), /hunter2|7777/)

@@ -4,13 +4,14 @@
 import { type Client, newRecoveryKey, type Secret } from '@hivemind/api'
 import { EXIT, HivemindError, LIMITS } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
-import { confirmOnTerminal, readRecoveryKey, readSecretValue } from '@hivemind/command/input'
+import { announce, confirmOnTerminal, readRecoveryKey, readSecretValue } from '@hivemind/command/input'
 import {
   ageText, fields, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten, yesOption
 } from '@hivemind/command/output'
 import { showRecoveryKey } from '../../access/recovery-key.ts'
 import { acceptsRecoveryKey } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
+import { listRoles } from '../../roles/forecast.ts'
 
 export const secretSet = defineCommand({
   name: 'secret set',
@@ -132,8 +133,12 @@ export const secretRemove = defineCommand({
   operands: [{ name: 'NAME', about: 'A secret.' }],
   options: { reason: reasonOption, yes: yesOption },
   async run ({ operands: [name = ''], options: { reason, yes } }, context) {
-    await confirmOnTerminal(context, yes, name, `remove the secret ${name}, whose value no command can show or bring back`)
     const client = await context.client()
+    const [readers, roles] = await Promise.all([readersOf(client, name), listRoles(context)])
+    const losses = roles.filter(role => readers.includes(role.name))
+      .map(role => `takes the secret ${name} from the role ${role.name}, which fails wherever it needs it`)
+    await announce(context, losses, { yes: true })
+    await confirmOnTerminal(context, yes, name, `remove the secret ${name}, whose value no command can show or bring back`)
     const reply = await client.call('secret-remove', { params: { name }, query: { ...reasonOf(reason) } })
     showWritten(context, reply, `removed ${name}`)
     return EXIT.ok

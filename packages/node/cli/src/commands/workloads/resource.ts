@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Client, Observation, Resource } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
-import { confirm, resourceFieldsOf, resourceOptions, selectorOption } from '@hivemind/command/input'
+import { announce, confirm, resourceFieldsOf, resourceOptions, selectorOption } from '@hivemind/command/input'
 import {
   ageText,
   checkOption,
@@ -20,6 +20,7 @@ import {
   showWritten,
   yesOption
 } from '@hivemind/command/output'
+import { forecastResource } from '../../roles/forecast.ts'
 
 export const resourceList = defineCommand({
   name: 'resource list',
@@ -121,12 +122,14 @@ export const resourceCreate = defineCommand({
     { name: 'KIND', about: 'Kind of the resource, such as vm or site: any lower-case word.' },
     { name: 'NAME', about: 'Name of the resource.' }
   ],
-  options: { ...resourceOptions, 'dry-run': checkOption, reason: reasonOption },
+  options: { ...resourceOptions, 'dry-run': checkOption, reason: reasonOption, yes: yesOption },
   async run ({ operands: [kind = '', name = ''], options }, context) {
     const body = {
       kind, name, ...resourceFieldsOf(options), ...dryRunOf(options['dry-run']), ...reasonOf(options.reason)
     }
     const client = await context.client()
+    const losses = await forecastResource(context, null, { kind, name, ...resourceFieldsOf(options) })
+    await announce(context, losses, { yes: options.yes, dryRun: options['dry-run'] })
     const reply = await client.call('resource-create', { body })
     showWritten(context, reply, `created ${kind}/${name}, id ${reply.item.resource.id}`)
     return EXIT.ok
@@ -150,7 +153,8 @@ export const resourceChange = defineCommand({
     ...resourceOptions,
     from: { kind: 'count', minimum: 1, value: 'VERSION', about: 'Expected current version.' },
     'dry-run': checkOption,
-    reason: reasonOption
+    reason: reasonOption,
+    yes: yesOption
   },
   async run ({ operands: [name = ''], options }, context) {
     const { name: renamed, from: version } = options
@@ -160,6 +164,7 @@ export const resourceChange = defineCommand({
     }
     const client = await context.client()
     const before = await readIfQuick(client, name)
+    await announce(context, await forecastResource(context, before, wanted), { yes: options.yes, dryRun: options['dry-run'] })
     const reply = await client.call('resource-change', {
       params: { name },
       body: {
@@ -212,8 +217,9 @@ export const resourceRemove = defineCommand({
   },
   async run ({ operands: [name = ''], options }, context) {
     const { from: version, reason, yes } = options
-    await confirm(context, yes, name, `remove resource ${name} and release its keys`)
     const client = await context.client()
+    await announce(context, await forecastResource(context, await readIfQuick(client, name), null), { yes: true })
+    await confirm(context, yes, name, `remove resource ${name} and release its keys`)
     const reply = await client.call('resource-remove', { params: { name }, query: { version, ...reasonOf(reason) } })
     const { kind, name: called } = reply.item.resource
     showWritten(context, reply, `removed ${kind}/${called}`)

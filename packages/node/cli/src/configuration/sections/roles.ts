@@ -13,6 +13,8 @@ import {
 } from '@hivemind/command/configuration'
 import { awaitReady, followUpdate, isRow } from '@hivemind/command/roles'
 import * as z from 'zod'
+import { isChosen } from '../../roles/departures.ts'
+import { forecastRole } from '../../roles/forecast.ts'
 import { distributeSource, type RoleSource } from '../../roles/source.ts'
 import { jsonObject, nodesField, requireNodes } from './fields.ts'
 
@@ -122,7 +124,11 @@ async function send (change: Change, session: Session): Promise<Outcome> {
     const { config = body.config } = role
     if (role.name !== name) throw usageError(`its code is that of the role ${role.name}`)
     requireKnown(body.config, config)
-    return { spec: normalised({ ...spec, settings: config }, name) }
+    const enabled = cluster.roles.find(one => one.name === name)
+    const losses = enabled === undefined
+      ? []
+      : await forecastRole(session.context, enabled, { config, isEligible: node => isChosen(body, node) })
+    return { spec: normalised({ ...spec, settings: config }, name), losses }
   }
   const now = (await client.call('role-list', {})).items.find(one => one.name === name)
   if (now?.revision !== present?.version)

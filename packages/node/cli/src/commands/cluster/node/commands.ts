@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import type { Process } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
-import { confirm, parseTags, selectorOption } from '@hivemind/command/input'
+import { announce, confirm, parseTags, selectorOption } from '@hivemind/command/input'
 import {
   ageText, dryRunOption, fields, formatDuration, paint, printable, reasonOf, reasonOption, resultOf, showOrWatch,
   showWritten, yesOption
@@ -16,6 +16,7 @@ import {
 } from '../../../cluster/processes.ts'
 import { membershipText } from '../../../cluster/voters.ts'
 import { ROLE_CLIENTS } from '../../../generated/role-clients.ts'
+import { forecastNode, forecastRenaming } from '../../../roles/forecast.ts'
 import { cancelledUpdate } from '../../../roles/losses.ts'
 import { rolesText } from '../../../terminal/roles-text.ts'
 import { waitForDataToMove, waitForHandover } from './drain.ts'
@@ -118,10 +119,11 @@ export const nodeRename = defineCommand({
     { name: 'NAME', about: 'Name or ID of a node.' },
     { name: 'NEW', about: 'New name: a DNS label that no other node has.' }
   ],
-  options: { reason: reasonOption },
+  options: { reason: reasonOption, yes: yesOption },
   async run ({ operands: [name = '', wanted = ''], options }, context) {
     const client = await context.client()
     const body = { name: checkedName(wanted), ...reasonOf(options.reason) }
+    await announce(context, await forecastRenaming(context, name, body.name), options)
     const reply = await client.call('member-rename', { params: { name }, body })
     showWritten(context, reply, `renamed ${reply.item.before} to ${reply.item.member.name}`)
     return EXIT.ok
@@ -137,13 +139,16 @@ export const nodeTag = defineCommand({
     { name: 'NAME', about: 'Name or ID of a node.' },
     { name: 'TAG', about: 'KEY=VALUE or KEY to add, KEY- to remove.', many: true }
   ],
-  options: { reason: reasonOption },
+  options: { reason: reasonOption, yes: yesOption },
   async run ({ operands: [name = '', ...tags], options }, context) {
     const client = await context.client()
     const isDrop = (tag: string): boolean => tag.endsWith('-') && !tag.includes('=')
     const put = parseTags(tags.filter(tag => !isDrop(tag)))
     const drop = tags.filter(isDrop).map(tag => tag.slice(0, -1))
     const body = { put, drop, ...reasonOf(options.reason) }
+    const losses = await forecastNode(context, name, present =>
+      ({ ...Object.fromEntries(Object.entries(present).filter(([key]) => !drop.includes(key))), ...put }))
+    await announce(context, losses, options)
     const reply = await client.call('member-tag', { params: { name }, body })
     showWritten(context, reply, `updated the tags of ${reply.item.member.name}`)
     return EXIT.ok

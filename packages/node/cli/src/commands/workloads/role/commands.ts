@@ -5,15 +5,17 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { defineCommand, usageError } from '@hivemind/command'
 import { checksText } from '@hivemind/command/health'
-import { confirm, parseJsonObject, selectorOption, splitWords } from '@hivemind/command/input'
+import { announce, confirm, parseJsonObject, selectorOption, splitWords } from '@hivemind/command/input'
 import {
   checkOption, dryRunOf, formatDuration, reasonOf, reasonOption, renderTable, resultOf, showOrWatch,
   showWritten, yesOption
 } from '@hivemind/command/output'
 import { awaitReady, codeNote, followUpdate, onOption, showAnswer } from '@hivemind/command/roles'
 import { knowsProblems } from '../../../compat.ts'
+import { isChosen, mayRunOn, type Node } from '../../../roles/departures.ts'
+import { forecastRole } from '../../../roles/forecast.ts'
 import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
-import { distributeSource, ignorePermissionsOption, inPlaceOption } from '../../../roles/source.ts'
+import { distributeSource, ignorePermissionsOption, inPlaceOption, isSameOrigin } from '../../../roles/source.ts'
 import { DECLARE, describeCode, holderOf, problemCheck, roleChecks, undeclaredText } from './checks.ts'
 import { setOption, settingsOf, writeSettings } from './settings.ts'
 import { findingsTable, nodesText, rolesTable, roleText } from './text.ts'
@@ -127,8 +129,14 @@ export const roleEnable = defineCommand({
     const body = { source, members, selector, ...user !== undefined && { user }, ...config !== undefined && { config } }
     const losses = (name: string): string[] =>
       enabled.filter(role => role.name === name).flatMap(role => lostByEnabling(role, body))
+    const forecast = async (tried: { readonly name: string } | undefined): Promise<readonly string[]> => {
+      const role = tried === undefined ? enabled.find(one => isSameOrigin(one.source, source)) : before(tried.name)
+      const change = { config: config ?? {}, isEligible: (node: Node) => isChosen(body, node) }
+      return role === undefined ? [] : await forecastRole(context, role, change)
+    }
     const reply = await writeSettings(context, options, name => before(name)?.config, async isTried =>
-      await client.call('role-enable', { body: { ...body, ...dryRunOf(isTried), ...reasonOf(reason) } }), losses)
+      await client.call('role-enable', { body: { ...body, ...dryRunOf(isTried), ...reasonOf(reason) } }),
+    forecast, losses)
     const { role } = reply.item
     showWritten(context, reply, `enabled ${role.name} ${role.version}, revision ${role.revision}`)
     if (role.companion !== undefined)
@@ -165,6 +173,10 @@ export const roleDisable = defineCommand({
     const role = (await client.call('role-list', {})).items.find(one => one.name === name)
     const losses = role === undefined ? [] : lostByDisabling(role, on)
     const action = `disable role ${name} ${on === undefined ? 'on all nodes' : `on ${on}`}`
+    if (role !== undefined) {
+      const isEligible = (node: Node): boolean => on !== undefined && node.id !== on && node.name !== on.toLowerCase() && mayRunOn(role, node)
+      await announce(context, await forecastRole(context, role, { isEligible, namesNodes: true }), { yes: true })
+    }
     await confirm(context, yes, name, [action, ...losses].join(', and '))
     for (const loss of yes ? losses : []) context.progress.print(`warning: this will ${loss}`)
     const reply = await client.call('role-disable', { params: { name }, query: { member: on, ...reasonOf(reason) } })
@@ -252,7 +264,8 @@ export const roleUpdate = defineCommand({
           await client.call('role-update', {
             params: { name },
             body: { ...next, ...dryRunOf(isTried), ...reasonOf(reason) }
-          })
+          }),
+        async () => await forecastRole(context, role, { config: next.config ?? role.config })
       )
       const { version, revision } = reply.item.role
       showWritten(context, reply, `updating ${name} to ${version}, revision ${revision}`)

@@ -3,7 +3,7 @@ import type { Role } from '@hivemind/api'
 import { canonical, didYouMean, parseJson } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type Context, parsedBy, usageError } from '@hivemind/command'
-import { canAsk, confirm, parseJsonObject, parsePairs, splitWords } from '@hivemind/command/input'
+import { announce, canAsk, confirm, parseJsonObject, parsePairs, splitWords } from '@hivemind/command/input'
 import { isRow } from '@hivemind/command/roles'
 import { skipTrial } from '../../../compat.ts'
 import { amountOf } from '../../../role-commands/options.ts'
@@ -88,11 +88,13 @@ function jsonOf (text: string): unknown {
  * their value without being named; a command that has --yes first asks about that on a terminal.
  *
  * @param before - the present settings of the role that the reply names
+ * @param forecast - what the role says that the write takes away; it gets the role as it was tried, if it was
  * @param losses - what else that role loses, for the same question
  */
 export async function writeSettings<Reply extends { readonly item: { readonly role: Written } }> (
   context: Context, options: SettingOptions & { readonly 'dry-run': boolean, readonly yes?: boolean },
   before: (role: string) => Settings | undefined, write: (dryRun: boolean) => Promise<Reply>,
+  forecast: (tried: Written | undefined) => Promise<readonly string[]>,
   losses: (role: string) => readonly string[] = () => []
 ): Promise<Reply> {
   const { config, set = [], unset = '', 'dry-run': dryRun } = options
@@ -107,10 +109,12 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   const lostBy = ({ name, config: after }: Written): Array<[string, unknown]> =>
     Object.entries(after === undefined ? {} : before(name) ?? {})
       .filter(([key, value]) => !named.has(key) && canonical(value) !== canonical(after?.[key] ?? null))
-  if (asks && tried !== null) {
-    const { role } = tried.item
-    await confirmLosses(context, role.name, lostBy(role).map(([key]) => key), losses(role.name))
-  }
+  const role = tried?.item.role
+  const resets = asks && role !== undefined
+    ? [...resetText(role.name, lostBy(role).map(([key]) => key)), ...losses(role.name)]
+    : []
+  await announce(context, await forecast(role), { yes: !asks || resets.length > 0 })
+  await confirm(context, resets.length === 0, role?.name ?? '', resets.join('; and '))
   const reply = dryRun && tried !== null ? tried : await write(false)
   const lost = lostBy(reply.item.role)
   for (const [key, value] of lost)
@@ -125,13 +129,9 @@ function warnOfReset ({ progress }: Context, role: string, keys: readonly string
     'role update --set, and nodes with role update --on.')
 }
 
-async function confirmLosses (
-  context: Context, role: string, keys: readonly string[], others: readonly string[]
-): Promise<void> {
-  const reset = `reset these settings of ${role}, which role update --set and --on would keep: ${keys.join(', ')}`
-  const losses = [...keys.length === 0 ? [] : [reset], ...others]
-  await confirm(context, losses.length === 0, role, losses.join('; and '))
-}
+const resetText = (role: string, keys: readonly string[]): readonly string[] => keys.length === 0
+  ? []
+  : [`reset these settings of ${role}, which role update --set and --on would keep: ${keys.join(', ')}`]
 
 /** Agents of 0.1.1 name no settings in their reply. */
 interface Written { readonly name: string, readonly config?: Settings | undefined }

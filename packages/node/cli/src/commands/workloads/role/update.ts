@@ -7,10 +7,12 @@ import type { Client, LogRow, Role } from '@hivemind/api'
 import { canonical, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type Context, errorOf, usageError } from '@hivemind/command'
-import { confirm, splitWords } from '@hivemind/command/input'
+import { announce, confirm, splitWords } from '@hivemind/command/input'
 import { dryRunOf, reasonOf, showWritten } from '@hivemind/command/output'
 import { awaitReady, codeNote } from '@hivemind/command/roles'
 import { lacksRoute } from '../../../compat.ts'
+import { departureOf, isChosen, type Node } from '../../../roles/departures.ts'
+import { forecastRole } from '../../../roles/forecast.ts'
 import { distributeSource, type RoleSource, type SourceOptions } from '../../../roles/source.ts'
 
 const READY_MS = 120_000
@@ -90,8 +92,11 @@ export async function changeNodes (context: Context, name: string, options: Node
     params: { name }, body: { nodes: { members, selector }, ...dryRunOf(isTried), ...reasonOf(reason) }
   })
   const trial = await write(true)
-  const dropped = await droppedHolders(client, name, members, selector)
+  const [{ item: present }, nodes] = await Promise.all([client.call('role-show', { params: { name } }), client.members()])
+  const isEligible = (node: Node): boolean => isChosen({ members, selector }, node)
+  const dropped = departureOf(name, nodes, nodes.filter(isEligible))?.nodes ?? []
   if (dropped.length > 0) {
+    await announce(context, await forecastRole(context, present, { isEligible, namesNodes: true }), { yes: true })
     const action = `disable role ${name} on ${dropped.join(', ')}, which ends what it serves there`
     if (dryRun || options.yes) context.progress.print(`warning: this ${dryRun ? 'would' : 'will'} ${action}`)
     else await confirm(context, false, name, action)
@@ -100,19 +105,6 @@ export async function changeNodes (context: Context, name: string, options: Node
   const { role } = reply.item
   showWritten(context, reply, `changed the nodes of ${name}, revision ${role.revision}`)
   return detach || dryRun ? EXIT.ok : await awaitReady(context, role, wait)
-}
-
-/** The names of the nodes that hold a role, and are not among the given ones. */
-async function droppedHolders (
-  client: Client, role: string, members: readonly string[], selector: string
-): Promise<string[]> {
-  const [{ item }, { items: tagged }] = await Promise.all([
-    client.call('role-show', { params: { name: role } }), client.call('member-list', { query: { selector } })
-  ])
-  const staying = tagged.filter(
-    ({ id, name }) => members.length === 0 || members.includes(name) || members.includes(id)
-  )
-  return item.holding.filter(holder => !staying.some(({ id }) => id === holder.id)).map(({ name }) => name)
 }
 
 /** What the entries that enable or update a role have in common. */

@@ -1,0 +1,83 @@
+/** Asks the roles what a change of a node, a role or a resource would take away. The lines are for `announce`. */
+import type { Resource, Role } from '@hivemind/api'
+import { HivemindError, type Tags } from '@hivemind/base'
+import { shippedRoleOf } from '@hivemind/catalogue'
+import type { Context } from '@hivemind/command'
+import { lossesOfRole, lossesOfWrite } from '@hivemind/command/roles'
+import { departureOf, departureText, lostByRenaming, mayRunOn, type Node } from './departures.ts'
+
+/** If the agent does not answer, the command's own request reports that. */
+function asEmpty (error: unknown): { readonly items: readonly never[] } {
+  if (error instanceof HivemindError) return { items: [] }
+  throw error
+}
+
+export const listRoles = async (context: Context): Promise<readonly Role[]> =>
+  (await (await context.client()).call('role-list').catch(asEmpty)).items
+
+const listNodes = async (context: Context): Promise<readonly Node[]> =>
+  (await (await context.client()).call('member-list').catch(asEmpty)).items
+
+const findNode = (nodes: readonly Node[], text: string): Node | undefined =>
+  nodes.find(({ id, name }) => id === text || name === text.toLowerCase())
+
+/** @param tagsAfter - returns null for a node that leaves the cluster */
+export async function forecastNode (
+  context: Context, nameOrId: string, tagsAfter: (present: Tags) => Tags | null
+): Promise<readonly string[]> {
+  const [roles, nodes] = await Promise.all([listRoles(context), listNodes(context)])
+  const node = findNode(nodes, nameOrId)
+  if (node === undefined) return []
+  const tags = tagsAfter(node.tags ?? {})
+  const after = nodes.flatMap(one => one !== node ? [one] : tags === null ? [] : [{ ...one, tags }])
+  const change = { type: 'node', id: node.id, name: node.name, tags } as const
+  return (await Promise.all(roles.map(async role => {
+    const departure = departureOf(role.name, [node], after.filter(one => mayRunOn(role, one)))
+    if (departure === null) return await lossesOfRole(context, role, [change])
+    // It goes without saying that a removed node stops its roles.
+    const own = tags !== null || departure.isLast ? [departureText(role.name, departure)] : []
+    return [...own, ...await lossesOfRole(context, role, [change, { type: 'disabled', ...departure }])]
+  }))).flat()
+}
+
+export async function forecastRenaming (context: Context, nameOrId: string, to: string): Promise<readonly string[]> {
+  const [roles, nodes] = await Promise.all([listRoles(context), listNodes(context)])
+  const node = findNode(nodes, nameOrId)
+  return node === undefined ? [] : lostByRenaming(roles, node.name, to)
+}
+
+interface RoleChange {
+  /** Whether a node may run the role afterwards. */
+  readonly isEligible?: (node: Node) => boolean
+  /** Set if the command itself tells on which nodes it disables the role. */
+  readonly namesNodes?: boolean
+  readonly config?: Role['config']
+}
+
+export async function forecastRole (
+  context: Context, role: Role, { isEligible, namesNodes = false, config }: RoleChange
+): Promise<readonly string[]> {
+  const nodes = isEligible === undefined ? [] : await listNodes(context)
+  const departure = departureOf(role.name, nodes, nodes.filter(node => isEligible?.(node)))
+  // These are two requests, because the present code may be unable to read the settings of the next version.
+  return [
+    ...departure === null || namesNodes ? [] : [departureText(role.name, departure)],
+    ...departure === null ? [] : await lossesOfRole(context, role, [{ type: 'disabled', ...departure }]),
+    ...config === undefined ? [] : await lossesOfRole(context, role, [{ type: 'settings', config }]),
+    ...config !== undefined && await awaitsUpgrade(context, role)
+      ? [`finishes the upgrade of ${role.name}, so that no node can go back to the release before`]
+      : []
+  ]
+}
+
+/** Whether the log still has the previous release's manifest of a shipped role, which any update replaces. */
+async function awaitsUpgrade (context: Context, { name, source }: Role): Promise<boolean> {
+  if (shippedRoleOf(name, source) === undefined) return false
+  const { items } = await (await context.client()).call('problem-list').catch(asEmpty)
+  return items.some(({ type, object }) => type === 'upgrade-unfinished' && object === `role/${name}`)
+}
+
+/** @param written - the fields that the command sets; null for a removal */
+export const forecastResource = async (
+  context: Context, before: Resource | null, written: Partial<Resource> | null
+): Promise<readonly string[]> => await lossesOfWrite(context, await listRoles(context), before, written)

@@ -1,0 +1,109 @@
+/**
+ * Goal: every way to make a change says first what the owning role finds that it takes away. Method: a voter `a`, and a
+ * member `b` that holds a team's role, whose doors can lose their locks.
+ */
+import { join } from 'node:path'
+import t from 'tap'
+import { ran } from '../../packages/node/cli/test/running.ts'
+import { expectOk, Fleet } from '../support/fleet.ts'
+
+const ROLE = `import { defineAsk, defineRole } from '@hivemind/role'
+import { z } from 'zod'
+const options = { needs: 'operator', dryRun: true, announces: true }
+export const role = defineRole({
+  name: 'doors', version: '1.0.0', holders: 'every', kinds: { door: { type: 'object' } },
+  config: z.object({ alarm: z.boolean().default(true), bell: z.record(z.string(), z.int()).default({ b: 1 }) }),
+  watches: { resources: ['door'] }, proposes: { resources: ['door'] },
+  select: ({ resources }) => resources,
+  losses (change, doors, config) {
+    if (change.type === 'settings') return config.alarm && !change.config.alarm ? ['ends the alarm'] : []
+    if (change.type === 'disabled') return change.isLast ? ['leaves ' + doors.length + ' door unwatched'] : []
+    return change.before?.definition.lock && !change.after?.definition.lock ? ['unlocks ' + change.before.name] : []
+  },
+  reconcile () {},
+  asks: {
+    reset: defineAsk(z.object({}), async (_input, { view, resources }) => {
+      await resources.change(view[0], { definition: {} })
+    }, options),
+    clear: defineAsk(z.object({}), async function * (_input, { view, proposeAll, announce }) {
+      yield 'clearing'
+      await proposeAll(view.map(({ id, version }) => ({ type: 'resource-removed', body: { id, from: version } })))
+      announce('wakes the dog')
+    }, options)
+  },
+  commands: { reset: { about: 'Reset a door.' }, clear: { about: 'Clear all doors.' } }
+})`
+
+const fleet = new Fleet()
+t.teardown(async () => await fleet.stop())
+const directory = t.testdir({ 'doors.ts': ROLE, 'hivemind.yaml': 'hivemind: 1\nresources: { door: { front: {} } }\n' })
+const [code, file] = [join(directory, 'doors.ts'), join(directory, 'hivemind.yaml')]
+
+/** @param typed - the answer of a user at a terminal; without it, the command runs as in a script */
+async function outcome (line: string, typed?: string): Promise<readonly unknown[]> {
+  const words = [...line.split(' '), '--data-dir', fleet.agent('a').dataDir]
+  const { exit, err } = await ran(words, typed === undefined ? {} : { typed })
+  return [exit, ...[...err.matchAll(/warning: this (?!will|would)(.*)/g)].map(([, loss]) => loss)]
+}
+const hivemind = async (line: string): Promise<string> => expectOk(await fleet.run('a', line.split(' '))).stdout
+const lock = async (): Promise<unknown> => await outcome('resource change front -d {"lock":true}', 'n\n')
+const isLocked = async (): Promise<boolean> => (await hivemind('resource show front')).includes('"lock"')
+
+t.before(async () => {
+  await fleet.init('a')
+  await fleet.join('b', 'a')
+  await hivemind('node tag b porter')
+  await hivemind(`role enable ${code} -l porter --ignore-permissions`)
+  await hivemind('resource create door front')
+})
+
+for (const [line, trial] of [
+  ['doors reset', 'doors reset --dry-run'],
+  ['resource change front -d {}', 'resource change front -d {} --dry-run'],
+  [`apply -f ${file}`, `plan -f ${file}`]
+] as const) {
+  t.test(`${line.split(' -')[0]} warns as its dry run does, asks a user, and lets a script go on`, async t => {
+    t.strictSame(await lock(), [0], 'a change that takes nothing asks nothing')
+    t.strictSame(await outcome(trial, 'n\n'), [0, 'unlocks front'])
+    t.strictSame(await outcome(line, 'n\n'), [6, 'unlocks front'])
+    t.equal(await isLocked(), true)
+    t.strictSame(await outcome(line), [0, 'unlocks front'])
+    t.equal(await isLocked(), false)
+  })
+}
+
+t.test('a user goes on with y or --yes', async t => {
+  await lock()
+  t.strictSame(await outcome('doors reset', 'y\n'), [0, 'unlocks front'])
+  await lock()
+  t.strictSame(await outcome('doors reset --yes', 'n\n'), [0, 'unlocks front'])
+})
+
+t.test('removals are announced, also from a batch at the end of a stream', async t => {
+  await lock()
+  t.strictSame(await outcome('doors clear', 'n\n'), [6, 'unlocks front', 'wakes the dog'])
+  t.strictSame(await outcome('resource remove front', 'n\n'), [6, 'unlocks front'])
+})
+
+t.test('new settings are announced', async t => {
+  t.strictSame(await outcome('role update doors --set alarm=false', 'n\n'), [6, 'ends the alarm'])
+  t.strictSame(await outcome('role update doors --set alarm=false --dry-run'), [0, 'ends the alarm'])
+})
+
+t.test('each command that takes a role from its last node says so', async t => {
+  const [last, own] = ['stops the role doors on b, and no reachable node is left to run it', 'leaves 1 door unwatched']
+  t.strictSame(await outcome('node tag b porter-', 'n\n'), [6, last, own])
+  t.strictSame(await outcome('node remove b --dry-run'), [0, last, own])
+  t.strictSame(await outcome(`role enable ${code} -l other --ignore-permissions --dry-run`), [0, last, own])
+  t.strictSame(await outcome('role update doors -l other --dry-run'), [0, own])
+  t.strictSame(await outcome('role disable doors', 'n\n'), [6, own])
+  t.strictSame(await outcome('node tag a porter', 'n\n'), [0])
+  t.strictSame(await outcome('node remove b --dry-run'), [0])
+  t.strictSame(await outcome('node tag b porter-'), [0, 'stops the role doors on b'])
+})
+
+t.test('renaming a node and removing a secret name the role that suffers', async t => {
+  t.match(await outcome('node rename b c', 'n\n'), [6, /^takes the setting bell\.b of doors/])
+  await hivemind(`secret set code --file ${file} --roles doors`)
+  t.match(await outcome('secret remove code'), [0, /^takes the secret code from the role doors/])
+})
