@@ -24,6 +24,8 @@ export interface Action {
   /** What to say afterwards. A function gets the result of `run`. */
   readonly done: string | ((reply: unknown) => string)
   readonly run: (reason: string) => Promise<unknown>
+  /** What a dry run finds that the action takes away. Each text completes "This ...". */
+  readonly losses?: () => Promise<readonly string[]>
 }
 
 /** A value that the person chooses in the question. */
@@ -38,7 +40,7 @@ export interface Choice {
   readonly with: (value: string) => Action
 }
 
-type Request = Pick<Action, 'right' | 'app' | 'run'>
+type Request = Pick<Action, 'right' | 'app' | 'run' | 'losses'>
 type Value = string | number | boolean | Value[] | { [name: string]: Value }
 type Input = Readonly<Record<string, Value>>
 
@@ -46,6 +48,13 @@ const given = (reason: string): Input => reason === '' ? {} : { reason }
 
 const order = (role: string, ask: string, inputFor: (reason: string) => Input): Request => ({
   right: { route: 'role-ask', role, needs: 'operator' },
+  async losses () {
+    const { item } = await call('role-ask', {
+      params: { name: role, ask },
+      body: { input: inputFor(''), dryRun: true }
+    })
+    return item.losses ?? []
+  },
   run: reason => call('role-ask', { params: { name: role, ask }, body: { input: inputFor(reason), ...given(reason) } })
 })
 

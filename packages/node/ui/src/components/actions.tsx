@@ -20,6 +20,8 @@ import { Command } from './values.tsx'
 /** A long message stays until it can have been read. */
 const DONE_MS = { least: 6_000, perCharacter: 80 } as const
 const REASON_MAX = 200
+/** An action with a value is tried when the person has stopped typing for so long. */
+const TYPING_MS = 300
 
 /** The action that awaits confirmation. It stays as it was when clicked, while the page below keeps updating. */
 const asked = new Cell<Action | null>(null)
@@ -55,6 +57,21 @@ function inFormWords (failure: Failure): Failure {
   return expected === undefined ? failure : { message: `Expected ${expected}.` }
 }
 
+/** A dry run that fails shows nothing: some requests have none, and the action itself reports any other error. */
+function useLosses (action: Action): readonly string[] {
+  const [losses, setLosses] = useState<readonly string[]>([])
+  useEffect(() => {
+    let isCurrent = true
+    const show = (found: readonly string[]): void => { if (isCurrent) setLosses(found) }
+    const timer = setTimeout(() => action.losses?.().then(show, () => show([])), action.choices ? TYPING_MS : 0)
+    return () => {
+      isCurrent = false
+      clearTimeout(timer)
+    }
+  }, [action])
+  return losses
+}
+
 interface ConfirmationProps { readonly action: Action, readonly onDone: (text: string) => void }
 
 function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
@@ -62,6 +79,7 @@ function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
   const [reason, setReason] = useState('')
   const [progress, setProgress] = useState<'asking' | 'running' | Failure>('asking')
   useLayoutEffect(() => dialog.current?.showModal(), [])
+  const losses = useLosses(action)
   const isRunning = progress === 'running'
   const submit = (event: Event): void => {
     event.preventDefault()
@@ -77,6 +95,7 @@ function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
     <form class='stack' onSubmit={submit}>
       <h2 id='question'>{action.question}</h2>
       <p>{action.consequence}</p>
+      {losses.map(loss => <p key={loss} class='note warning'>This {loss}.</p>)}
       {action.choices?.map(choice =>
         <div key={choice.label} class='field'>
           <label for={choice.label}>{choice.label}</label>
