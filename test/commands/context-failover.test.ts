@@ -44,6 +44,7 @@ t.test('a context learns the voters with an open port, and follows their changes
   writeFileSync(signedFile, signedPem())
   await on('b', `agent https on --listen 127.0.0.1:${ports.b} --certificate ${signedFile} --key ${signedFile}`)
   await on('c', 'agent https off')
+  t.match(await on('c', 'agent https -o json'), /"turnedOff": ?true/, 'setup can tell that an admin has closed it')
   age()
   expectOk(await laptop('node list'))
   t.strictSame(knownPorts(), new Set([ports.a, ports.b]))

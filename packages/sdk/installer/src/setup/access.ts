@@ -22,17 +22,23 @@ export const itemOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.object({ 
 export const withToken = itemOf({ token: z.string() })
 const tokenNames = z.object({ items: z.array(z.object({ name: z.string() })) })
 const httpsPort = itemOf({
-  on: z.boolean(), listen: z.string(), url: z.string(), certificate: z.string(), pin: z.string(), problem: z.string()
+  on: z.boolean(), listen: z.string(), url: z.string(), certificate: z.string(), pin: z.string(), problem: z.string(),
+  turnedOff: z.boolean().optional()
 })
 
 /**
  * A port that is on stays as it is, and so do its rules in ufw, with which an admin may have restricted it.
  *
+ * @param isSpare - set if the context works without this port, which then stays closed after `agent https off`
  * @returns the port, and whether an authority has signed its certificate
  * @throws {HivemindError} HIVE_INSTALL_FAILED
  */
-export async function openHttpsPort (machine: Machine, { ssh }: Tools): Promise<{ port: OpenPort, isSigned: boolean }> {
+export async function openHttpsPort (
+  machine: Machine, { ssh }: Tools, { isSpare = false } = {}
+): Promise<{ port: OpenPort, isSigned: boolean }> {
   const { item: before } = await machine.ask(['agent', 'https'], httpsPort)
+  if (isSpare && before.turnedOff === true)
+    throw failure('an admin has closed its HTTPS port. To open it, run there: hivemind agent https on')
   const { listen, url, certificate, pin, problem } = before.on ? before : (await turnOn(machine)).item
   if (problem !== '') throw failure(`${machine.destination}: its HTTPS port is closed: ${problem}`)
   const { item: { id } } = await machine.ask(['status'], itemOf({ id: z.string() }))

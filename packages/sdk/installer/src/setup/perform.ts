@@ -154,7 +154,7 @@ async function addContext (setup: Setup, keeper: SetupKeeper, tools: Tools): Pro
 async function addVoters ({ spareGateways }: Setup, keeper: SetupKeeper, tools: Tools): Promise<void> {
   await onEach(spareGateways, async machine => {
     try {
-      keeper.voters([(await openHttpsPort(machine, tools)).port])
+      keeper.voters([(await openHttpsPort(machine, tools, { isSpare: true })).port])
     } catch (error) {
       if (tools.ssh.signal.aborted) throw error
       tools.reporter.hint(`warning: the context cannot use ${machine.destination}: ${(error as Error).message}`)

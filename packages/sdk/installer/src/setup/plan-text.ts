@@ -24,7 +24,7 @@ export function setupPlanText (setup: Setup): string {
     needsContext && `Add the context ${name} here. ${openingText(gateway.destination)} It stores an admin's token, ` +
       `valid for ${TOKEN_DAYS} days, in ~/.hivemind/contexts.json.`,
     setup.renewsToken && `Replace the token of the context ${name} with an admin's token, valid for ${TOKEN_DAYS} days.`,
-    spares !== '' && `Let the context use more voters. ${openingText(spares)}`,
+    spares !== '' && `Let the context use more voters. ${openingText(spares)} A port that an admin has closed stays closed.`,
     ...plan.notes.map(note => `note: ${note}`),
     ...(cluster?.failures ?? []).map(failure => `note: a firewall stays as it is on ${failure}`),
     ...plan.warnings.map(warning => `\nwarning: ${warning}`)

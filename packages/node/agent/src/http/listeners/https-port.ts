@@ -12,7 +12,7 @@ import type { Log } from '../../os/logging.ts'
 import { AnonymousConnections } from './anonymous-connections.ts'
 import { certificatesIn, type KeyPair, pinOf, readKeyPair } from './https-certificate.ts'
 import {
-  type HttpsSettings, isWithin, networksOf, readHttpsSettings, type SettingsDirectory, writeHttpsSettings
+  type HttpsSettings, isWithin, networksOf, readHttpsSettings, type SettingsDirectory, wasTurnedOff, writeHttpsSettings
 } from './https-settings.ts'
 import { listenHttps } from './sockets.ts'
 
@@ -72,6 +72,8 @@ export class HttpsPort {
   constructor (options: HttpsPortOptions) { this.#options = options }
 
   get server (): Server | null { return this.#opened?.server ?? null }
+
+  get isTurnedOff (): boolean { return wasTurnedOff(this.#options.directory) }
 
   /** PEM of the certificate that only those clients get which have pinned it. */
   get ownCertificate (): string | null { return this.#opened?.own?.pem ?? null }

@@ -22,6 +22,11 @@ export interface SettingsDirectory {
 }
 
 const FILE = 'https.json'
+/** Left by `agent https off`, so that `setup` can tell a port that an admin has closed from one that was never open. */
+const OFF_FILE = 'https.off'
+
+export const wasTurnedOff = (directory: SettingsDirectory): boolean =>
+  existsSync(directory.file(OFF_FILE)) && !existsSync(directory.file(FILE))
 
 /** @returns null when the port is off. @throws {HivemindError} HIVE_API_BAD_REQUEST for a file that was damaged */
 export function readHttpsSettings (directory: SettingsDirectory): HttpsSettings | null {
@@ -40,8 +45,10 @@ export function readHttpsSettings (directory: SettingsDirectory): HttpsSettings 
 }
 
 export function writeHttpsSettings (directory: SettingsDirectory, settings: HttpsSettings | null): void {
-  if (settings === null) removeDurably(directory.file(FILE))
-  else directory.writeFile(FILE, `${JSON.stringify(settings, null, 2)}\n`)
+  if (settings === null) {
+    directory.writeFile(OFF_FILE, '')
+    removeDurably(directory.file(FILE))
+  } else directory.writeFile(FILE, `${JSON.stringify(settings, null, 2)}\n`)
 }
 
 /**

@@ -15,6 +15,7 @@ const httpsBody = z.strictObject({
 
 const https = z.object({
   on: z.boolean(),
+  turnedOff: z.boolean().optional().meta({ description: 'True if the port is off because an admin has closed it.' }),
   listen: z.string().meta({ description: 'host:port; empty when the port is off.' }),
   url: z.string().meta({ description: 'Where other machines reach it.' }),
   certificate: z.string().meta({ description: 'PEM.' }),

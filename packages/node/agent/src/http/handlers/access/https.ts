@@ -92,7 +92,8 @@ function httpsOf (call: Listener): Https {
   const { certificateFile = '', keyFile = '' } = files ?? {}
   const url = listen === '' ? '' : urlOf(call, listen, pin === '' ? certificate : '')
   return {
-    on: view !== null, listen, url, certificate, pin, certificateFile, keyFile, monitors: [...monitors], problem
+    on: view !== null, listen, url, certificate, pin, certificateFile, keyFile, monitors: [...monitors], problem,
+    ...call.https.isTurnedOff && { turnedOff: true }
   }
 }
 
