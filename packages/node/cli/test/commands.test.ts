@@ -187,7 +187,10 @@ t.test('node remove uses the ID, because another node may get the name meanwhile
     'member-remove': () => ({ item: { ...PLACE, member: { id: '12D3Koob', name: 'b' } } })
   }
   const { out, asked } = await withAgent(t, answers, ['node', 'remove', 'b', '--yes', '--reason', 'disk'])
-  t.match(asked.find(({ route }) => route === 'member-remove'), { params: { name: '12D3Koob' }, query: { reason: 'disk' } })
+  t.match(
+    asked.find(({ route }) => route === 'member-remove'),
+    { params: { name: '12D3Koob' }, query: { reason: 'disk' } }
+  )
   t.match(out, /removed b\nindex 813 .*txid 9f3c0a/)
 })
 

@@ -1,4 +1,7 @@
-/** Finds the holders that lose a role when nodes or the role's placement change, and the settings that name a node. Pure. */
+/**
+ * Finds the holders that lose a role when nodes or the role's placement change, and the settings that name a node.
+ * Pure.
+ */
 import type { Member, Role } from '@hivemind/api'
 import { parseSelector, selects } from '@hivemind/base'
 import { isRow } from '@hivemind/command/roles'
@@ -18,7 +21,8 @@ const isNamed = (members: readonly string[], { id, name }: Node): boolean =>
 
 /** In the log, a role's selector adds nodes to those that it names. */
 export const mayRunOn = ({ members, selector }: Placement, node: Node): boolean =>
-  isNamed(members, node) || (selector === null ? members.length === 0 : selects(parseSelector(selector), node.tags ?? {}))
+  isNamed(members, node) ||
+  (selector === null ? members.length === 0 : selects(parseSelector(selector), node.tags ?? {}))
 
 /** In a request, the selector chooses among the named nodes. */
 export const isChosen = ({ members, selector }: Placement, node: Node): boolean =>
@@ -35,8 +39,17 @@ export const departureText = (role: string, { nodes, isLast }: Departure): strin
   `stops the role ${role} on ${nodes.join(', ')}${isLast ? ', and no reachable node is left to run it' : ''}`
 
 /** Settings such as `listen` have a value for each node by name, which a renamed node no longer finds. */
-export const lostByRenaming = (roles: ReadonlyArray<Pick<Role, 'name' | 'config'>>, from: string, to: string): string[] =>
-  roles.flatMap(({ name, config }) => Object.entries(config)
-    .filter(([, value]) => isRow(value) && Object.hasOwn(value, from) && !Object.hasOwn(value, to))
-    .map(([key]) => `takes the setting ${key}.${from} of ${name} from the node; to keep it, first run: ` +
-      `hivemind role update ${name} --set ${key}.${to}=VALUE`))
+export const lostByRenaming = (
+  roles: ReadonlyArray<Pick<Role, 'name' | 'config'>>,
+  from: string,
+  to: string
+): string[] =>
+  roles.flatMap(({ name, config }) =>
+    Object.entries(config)
+      .filter(([, value]) => isRow(value) && Object.hasOwn(value, from) && !Object.hasOwn(value, to))
+      .map(
+        ([key]) =>
+          `takes the setting ${key}.${from} of ${name} from the node; to keep it, first run: ` +
+          `hivemind role update ${name} --set ${key}.${to}=VALUE`
+      )
+  )

@@ -1,9 +1,10 @@
 /** Where the code of a role comes from: packs a directory or tarball, and sends it to the voters. */
-import { shippedRoleAt } from '@hivemind/catalogue'
+
 import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Client, Role } from '@hivemind/api'
 import { formatSize, HivemindError } from '@hivemind/base'
+import { shippedRoleAt } from '@hivemind/catalogue'
 import { type Context, errorOf, throwIfInterrupted, usageError } from '@hivemind/command'
 import { lacksCodeDistribution, lacksRoute } from '../compat.ts'
 import type { PackedRole } from './pack-role.ts'

@@ -2,8 +2,17 @@
 import t from 'tap'
 import { departureOf, isChosen, lostByRenaming, mayRunOn, type Node } from '../../src/roles/departures.ts'
 
-const node = (name: string, more: Partial<Node> = {}): Node => ({ id: `ID-${name}`, name, condition: 'alive', ...more })
-const [a, b, c] = [node('a', { roles: ['web'] }), node('b', { tags: { lb: '' } }), node('c', { condition: 'unreachable' })]
+const node = (name: string, more: Partial<Node> = {}): Node => ({
+  id: `ID-${name}`,
+  name,
+  condition: 'alive',
+  ...more
+})
+const [a, b, c] = [
+  node('a', { roles: ['web'] }),
+  node('b', { tags: { lb: '' } }),
+  node('c', { condition: 'unreachable' })
+]
 
 t.test('a holder is the last one if no reachable node can follow it', async t => {
   t.equal(departureOf('web', [a, b, c], [a]), null)

@@ -67,5 +67,7 @@ export async function announce (
   for (const loss of new Set(losses)) context.progress.print(`warning: this ${printable(loss)}`)
   if (losses.length === 0 || yes === true || dryRun === true || !canAsk(context)) return
   if (await agrees(context, 'Go on?')) return
-  throw new HivemindError(errorOf('HIVE_CLI_UNCONFIRMED', 'the answer was not yes', { hint: 'Add --yes, or answer y.' }))
+  throw new HivemindError(
+    errorOf('HIVE_CLI_UNCONFIRMED', 'the answer was not yes', { hint: 'Add --yes, or answer y.' })
+  )
 }

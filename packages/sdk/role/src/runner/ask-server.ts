@@ -96,7 +96,10 @@ const STREAMS = Symbol('streams')
 /** The last write of an ask so far; or, in a dry run, what it would take away. */
 export interface AskWrites { written?: LogPosition, losses?: string[] }
 
-const reportOf = ({ losses, ...rest }: AskWrites): AskWrites => ({ ...rest, ...losses && { losses: limitLosses(losses) } })
+const reportOf = ({ losses, ...rest }: AskWrites): AskWrites => ({
+  ...rest,
+  ...(losses && { losses: limitLosses(losses) })
+})
 
 /** Values that were ready, in order. */
 export interface StreamPage extends Readonly<AskWrites> { readonly values: readonly unknown[], readonly done: boolean }

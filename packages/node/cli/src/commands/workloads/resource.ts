@@ -164,7 +164,10 @@ export const resourceChange = defineCommand({
     }
     const client = await context.client()
     const before = await readIfQuick(client, name)
-    await announce(context, await forecastResource(context, before, wanted), { yes: options.yes, dryRun: options['dry-run'] })
+    await announce(context, await forecastResource(context, before, wanted), {
+      yes: options.yes,
+      dryRun: options['dry-run']
+    })
     const reply = await client.call('resource-change', {
       params: { name },
       body: {

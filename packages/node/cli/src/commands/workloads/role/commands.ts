@@ -174,7 +174,8 @@ export const roleDisable = defineCommand({
     const losses = role === undefined ? [] : lostByDisabling(role, on)
     const action = `disable role ${name} ${on === undefined ? 'on all nodes' : `on ${on}`}`
     if (role !== undefined) {
-      const isEligible = (node: Node): boolean => on !== undefined && node.id !== on && node.name !== on.toLowerCase() && mayRunOn(role, node)
+      const isEligible = (node: Node): boolean =>
+        on !== undefined && node.id !== on && node.name !== on.toLowerCase() && mayRunOn(role, node)
       await announce(context, await forecastRole(context, role, { isEligible, namesNodes: true }), { yes: true })
     }
     await confirm(context, yes, name, [action, ...losses].join(', and '))

@@ -92,7 +92,10 @@ export async function changeNodes (context: Context, name: string, options: Node
     params: { name }, body: { nodes: { members, selector }, ...dryRunOf(isTried), ...reasonOf(reason) }
   })
   const trial = await write(true)
-  const [{ item: present }, nodes] = await Promise.all([client.call('role-show', { params: { name } }), client.members()])
+  const [{ item: present }, nodes] = await Promise.all([
+    client.call('role-show', { params: { name } }),
+    client.members()
+  ])
   const isEligible = (node: Node): boolean => isChosen({ members, selector }, node)
   const dropped = departureOf(name, nodes, nodes.filter(isEligible))?.nodes ?? []
   if (dropped.length > 0) {
