@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { enterOwnNetwork } from '../test/support/host-network.ts'
+import { type OldRelease, oldRelease } from '../test/support/old-release.ts'
 import { buildPackages } from './testing/build.ts'
 import { tortureBackups } from './torture/applications/backups.ts'
 import { tortureApplications } from './torture/applications/run.ts'
@@ -31,8 +32,8 @@ import { upgradeCluster } from './torture/upgrade.ts'
 const NAMES = [...FAULTS.keys()].join(',')
 const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles N] [--seed N]
        npm run torture -- [--cycles N] [--appends N] [--entries N]
-       npm run torture -- --mixed [--seed N] [--minutes N] [--faults LIST]
-       npm run torture -- --mixed --steps FILE
+       npm run torture -- --mixed [--seed N] [--minutes N] [--faults LIST] [--release COMMIT]
+       npm run torture -- --mixed --steps FILE [--release COMMIT]
        npm run torture -- --mixed --planted LAWS
        npm run torture -- --tasks N [--targets N] [--seed N]
        npm run torture -- --requests N [--seed N]
@@ -51,11 +52,12 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
                 (default 10); every tenth cycle kills all agents
   --seed N      seed of the first cluster of each fault; later clusters count up (default: from the clock)
   --appends N   appends in each of these kill cycles (default 1000)
-  --mixed       instead: random commands and faults on a whole site, which must obey five laws. Its --faults are
+  --mixed       instead: random commands and faults on a whole site, which must obey seven laws. Its --faults are
                 ${FAULT_NAMES.join(',')};
                 with none, it types only ordinary commands, and no notice may be sent
   --steps FILE  take these steps in place of random ones
-  --planted LAWS  plant a bug against each of these laws, which the mixed run must find; all, or some of 1,2,3,4,5
+  --release COMMIT  judge the product of that commit in place of this checkout
+  --planted LAWS  plant a bug against each of these laws, which the mixed run must find; all, or some of 1 to 7
   --entries N   instead: fill three voters with N entries of 256 bytes, compact, and add a voter
   --tasks N     instead: run a queue of N tasks while the leader and targets are killed about 100 times
   --targets N   agents that run each task, three of them voters (default 20)
@@ -99,6 +101,7 @@ const { values } = parseArgs({
     seed: { type: 'string' },
     mixed: { type: 'boolean' },
     steps: { type: 'string' },
+    release: { type: 'string' },
     planted: { type: 'string' },
     tasks: { type: 'string' },
     targets: { type: 'string' },
@@ -158,9 +161,9 @@ function mixedPlan (): Plan {
   return { seed: seedOf(), minutes: whole(values.minutes, 10), faults }
 }
 
-async function broken (): Promise<number> {
+async function broken (release?: OldRelease): Promise<number> {
   if (values.planted !== undefined) return await torturePlanted(say, bugsIn(values.planted))
-  if (values.mixed === true) return (await tortureMixed(say, mixedPlan())).length
+  if (values.mixed === true) return (await tortureMixed(say, mixedPlan(), release?.hivemind)).length
   if (values.soak === true) {
     const minutes = whole(values.minutes, 60)
     return await soak(say, { minutes, rounds: whole(values.cycles, Math.ceil(minutes * 24 / 60)) })
@@ -196,10 +199,12 @@ if (values.help === true) {
   say(USAGE)
 } else {
   if (values.setup !== undefined) prepareSetupTorture()
-  if (values.mixed !== true && (values.steps ?? values.planted) !== undefined) misused()
+  if (values.mixed !== true && (values.steps ?? values.planted ?? values.release) !== undefined) misused()
+  // Its build needs the registry, which the network of the run does not reach.
+  const release = values.release === undefined ? undefined : oldRelease(values.release) ?? misused()
   const { backups, standbys, incidents, mixed } = values
   if (isForApplications || (backups ?? standbys ?? incidents ?? mixed ?? values.soak) !== undefined)
     enterOwnNetwork({ hidesMounts: mixed === true })
-  buildPackages(join(import.meta.dirname, '..'))
-  process.exitCode = await broken() === 0 ? 0 : 1
+  if (release === undefined) buildPackages(join(import.meta.dirname, '..'))
+  process.exitCode = await broken(release) === 0 ? 0 : 1
 }

@@ -6,8 +6,9 @@ import { type Violation, violationsOf } from '../../torture/mixed/laws.ts'
 const at = (second: number, seen: Observation): Entry => ({ ...seen, atMs: second * 1_000 })
 const iso = (second: number): string => new Date(second * 1_000).toISOString()
 
-const probe = (second: number, error: string | null = '503'): Entry =>
-  at(second, { type: 'probe', client: 'buyer', needs: ['route/shop', 'node/*'], startMs: second * 1_000, error })
+const BUYER = { client: 'buyer', needs: ['route/shop', 'node/*'], objects: ['db', 'the data of shop', 'node b'] }
+const probe = (second: number, error: string | null = '503', more: Partial<Entry<'probe'>> = {}): Entry =>
+  at(second, { type: 'probe', ...BUYER, startMs: second * 1_000, error, ...more })
 const problem = (object: string, more: Partial<SeenProblem> = {}): SeenProblem =>
   ({ type: 'some', object, severity: 'warning', cause: '', remedy: '', ...more })
 const look = (second: number, verdict: string | null, problems: readonly SeenProblem[] = [], node = 'a'): Entry =>
@@ -124,6 +125,58 @@ check(5, [act('a', 1), act('b', 2)], {
     'a machine acts twice after its suspension': [WAKE, act('a', 1), act('a', 1)]
   },
   kept: { 'the role returns': [act('a', 3)], 'a machine acts once after its suspension': [WAKE, act('a', 1)] }
+})
+
+const typed = (second: number, line: string, code = 0, output = ''): Entry =>
+  command(second, code, output, { line: `${line} # on b` })
+const fault = (second: number): Entry => at(second, { type: 'fault', name: 'kill a' })
+const WARNING = 'warning: this interrupts shop/db, which stops before it starts again'
+
+check(6, [settled(5)], {
+  broken: {
+    'a client fails without a cause': [probe(20), probe(22)],
+    'the cluster has settled since the fault': [fault(10), settled(15), probe(20)],
+    'the fault comes later': [probe(20), fault(21)],
+    'the command names another service': [probe(20), typed(21, 'app restart shop web')],
+    'the command names only the application': [probe(20), typed(21, 'app rollback shop 1')],
+    'the command was only typed on that node': [probe(20), typed(21, 'node drain a')],
+    'the command ends a drain': [probe(20), typed(21, 'node drain b --undo')],
+    'the command only fetches a file': [probe(20), typed(21, 'app restore shop --path orders')],
+    'the failure begins before the command': [probe(18), probe(20), typed(21, 'app restart shop db')],
+    'the failure outlasts the command': [probe(20), typed(21, 'app restart shop db'), probe(22)],
+    'the command denies any change': [probe(20), typed(21, 'app restart shop db', 6, DENIAL)],
+    'another service was announced': [probe(20), command(21, 0, WARNING.replace('db', 'db2'))],
+    'only the progress tells of it': [probe(20), command(21, 0, 'db: it stops')],
+    'a note tells of no interruption': [probe(20), command(21, 0, 'note: these need "restart: true": db')],
+    'the service was scaled up again': [typed(10, 'app scale shop db=0'), typed(19, 'app scale shop db=1'), probe(20)],
+    'the stopped agent is back': [typed(10, 'agent stop'), settled(15), probe(20)]
+  },
+  kept: {
+    'the cluster is still starting': [probe(4), probe(6, null)],
+    'the cluster has not settled since a fault': [fault(10), at(11, { type: 'heal', name: 'kill a' }), probe(20)],
+    'a fault hits a request that is under way': [fault(19), probe(20, 'timeout', { startMs: 15_000 })],
+    'the command names the service': [probe(20), typed(21, 'app restart shop db')],
+    'the command names the data': [probe(20), typed(21, 'app restore shop --yes')],
+    'the command names the node': [probe(20), typed(21, 'node drain b')],
+    'the command announces it': [probe(20), command(21, 0, `db change\n${WARNING}\n`)],
+    'the request began before the exit': [command(19, 0, WARNING), probe(20, '503', { startMs: 18_000 })],
+    'the client reports late': [command(19, 0, WARNING), probe(20, 'is silent', { lagMs: 5_000 })],
+    'the cluster goes on with an interrupted order': [command(10, 130, WARNING), probe(20)],
+    'the service stays at scale 0': [typed(10, 'app scale shop db=0'), typed(15, 'app scale shop web=1'), probe(20)],
+    'its agent was told to stop': [typed(10, 'agent stop'), probe(20)]
+  }
+})
+
+const knock = (second: number, ...admittedBy: string[]): Entry =>
+  at(second, { type: 'knock', client: 'visitor', admittedBy })
+
+check(7, [settled(5), knock(10)], {
+  broken: {
+    'one node lets a stranger in': [knock(20, 'b'), knock(21, 'b')],
+    'the opening lasts only while a command runs': [knock(20, 'a'), command(21, 0, WARNING), knock(22)],
+    'a fault opens it': [fault(15), knock(20, 'a')]
+  },
+  kept: { 'every node refuses': [knock(20)] }
 })
 
 check('calm', [at(10, { type: 'notice', text: 'no-instance' })], {

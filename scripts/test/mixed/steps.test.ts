@@ -39,8 +39,10 @@ t.test('the fixed lists have every command and fault that a seed draws', async t
 })
 
 t.test('a calm run has only ordinary commands', async t => {
-  t.strictSame(namesIn(drawn(5, [])),
-    ['apply', 'backup', 'drain', 'notices', 'rollback', 'scale', 'settle', 'undrain', 'wait'])
+  t.strictSame(namesIn(drawn(5, [])), [
+    'apply', 'backup', 'close', 'configure', 'drain', 'during', 'notices', 'pause', 'restart', 'restart-agent',
+    'rollback', 'scale', 'settle', 'undrain', 'variable', 'wait'
+  ])
 })
 
 t.test('a line that is no step is refused', async t => {

@@ -1,32 +1,61 @@
 /**
  * The world outside the cluster: clients that keep a ledger, a server for the worker and for notices, and somebody who
- * reads the verdict and the problems of every agent. Only the ssh user starts a program.
+ * reads the verdict and the problems of every agent. Only ssh and the secondary name server are programs of their own.
  */
 import { Resolver } from 'node:dns/promises'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { createServer, type IncomingMessage } from 'node:http'
+import type { RequestOptions } from 'node:https'
 import { json } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import { verdictOf } from '@hivemind/api/health'
 import { run } from '@hivemind/system'
+import { Knot } from '../../../packages/roles/dns/test/knot.ts'
 import type { Cleanup } from '../../../test/support/cleanup.ts'
 import { get } from '../../../test/support/clients.ts'
-import { type Cluster, OUTSIDE_PORT } from './cluster.ts'
-import type { SeenProblem } from './history.ts'
+import { type Cluster, OUTSIDE_PORT, OWN, SECONDARY_PORT } from './cluster.ts'
+import type { ClientProfile, SeenProblem } from './history.ts'
 import type { Journal } from './journal.ts'
 import { NODES } from './steps.ts'
-import { APP, DNS_NODE, ROLE, ROUTE, SSH_NODE, USER, VOLUME } from './workload.ts'
+import { APP, DNS_NODE, OFFICE, ROLE, ROUTE, SSH_NODE, USER, VOLUME } from './workload.ts'
 
-const [PAUSE_MS, SSH_PAUSE_MS] = [2_000, 5_000]
+const [PAUSE_MS, SSH_PAUSE_MS, SECONDARY_PAUSE_MS] = [2_000, 5_000, 500]
+const [ZONE, DNS_PORT, API_PORT] = ['hive.internal', 7_453, 7_443]
 const ANSWER_MS = 5_000
 
+/** A part of the cluster that clients use. */
+type Part = Pick<ClientProfile, 'needs' | 'objects'>
+
+const allOf = (...parts: readonly Part[]): Part =>
+  ({ needs: parts.flatMap(({ needs }) => needs), objects: parts.flatMap(({ objects }) => objects) })
+const profileOf = (client: string, ...parts: readonly Part[]): ClientProfile => ({ client, ...allOf(...parts) })
+
 /** Replicas can be on any node. */
-const needsOf = (service: string): readonly string[] => [
-  `app/${APP}/${service}*`, `vm/${APP}.${service}*`, `network/${APP}.*`, 'node/*', 'storage/*',
-  'role/hypervisor', 'role/placement', 'role/hivemind-deployer'
-]
-const SITE = [`route/${ROUTE}`, 'role/nginx', ...needsOf('web')]
-const DATABASE = [`vm/volume.${VOLUME}`, ...needsOf('db')]
+const serviceOf = (service: string): Part => ({
+  needs: [
+    `app/${APP}/${service}*`, `vm/${APP}.${service}*`, `network/${APP}.*`, 'node/*', 'storage/*',
+    'role/hypervisor', 'role/placement', 'role/hivemind-deployer'
+  ],
+  objects: [service]
+})
+const routeOf = (host: string): Part => ({ needs: [`route/${host}`, 'role/nginx'], objects: [host] })
+
+const SITE = allOf(routeOf(ROUTE), serviceOf('web'))
+const SIDECAR = allOf(routeOf(OFFICE.host), routeOf(OFFICE.otherHost), serviceOf('sidecar'))
+const DATABASE = allOf({ needs: [`vm/volume.${VOLUME}`], objects: [VOLUME, `the data of ${APP}`] }, serviceOf('db'))
+const NAME_SERVER: Part =
+  { needs: ['zone/*', 'role/dns', 'role/nginx', `node/${DNS_NODE}`], objects: ['dns', `node ${DNS_NODE}`] }
+const PROXY: Part = {
+  needs: [`user/${USER}`, 'role/ssh-proxy', 'role/accounts', `node/${SSH_NODE}`],
+  objects: [USER, 'ssh-proxy', `node ${SSH_NODE}`]
+}
+
+/** @returns the addresses of the balancers */
+async function resolveAt (server: string): Promise<readonly string[]> {
+  const resolver = new Resolver({ timeout: ANSWER_MS, tries: 1 })
+  resolver.setServers([server])
+  return await resolver.resolve4(`web.service.${ZONE}`)
+}
 
 function expectRecent (heardMs: number): void {
   if (Date.now() - heardMs > ANSWER_MS) throw new Error('is silent')
@@ -40,6 +69,7 @@ export class Clients {
   readonly #acts: number
   #holder = { node: '', fence: 0, version: '', heardMs: 0 }
   #workerHeardMs = 0
+  #secondary: Knot | undefined
   #writes = 0
   #isStopped = false
 
@@ -54,27 +84,24 @@ export class Clients {
       this.#isStopped = true
       server.close().closeAllConnections()
       closeSync(this.#acts)
+      void this.#secondary?.stop()
     })
   }
 
   /** Resolves when each client has made its first attempt. */
   async start (): Promise<void> {
-    const proxy = [`user/${USER}`, 'role/ssh-proxy', 'role/accounts', `node/${SSH_NODE}`]
     await Promise.all([
-      ...NODES.flatMap(node => [
-        this.#repeat(PAUSE_MS, () => this.#look(node)),
-        this.#probe(`the page at ${node}`, SITE, () => this.page(node)),
-        this.#probe(`the buyer at ${node}`, [...SITE, ...DATABASE], () => this.write(node))
-      ]),
-      this.#probe('the worker', [...needsOf('worker'), ...DATABASE], async () => expectRecent(this.#workerHeardMs)),
-      this.#probe('the role', [`role/${ROLE}`, 'node/*'], async () => expectRecent(this.readActs().heardMs)),
-      this.#probe('the resolver', ['zone/*', 'role/dns', 'role/nginx', `node/${DNS_NODE}`], () => this.#resolve()),
-      this.#probe('the ssh user', proxy, () => this.#logIn(), SSH_PAUSE_MS)
+      ...NODES.map(node => this.repeat(PAUSE_MS, () => this.#look(node))),
+      ...this.#startShopClients(),
+      ...this.#startResolvers(),
+      this.#probe({ client: 'the role', needs: [`role/${ROLE}`, 'node/*'], objects: [ROLE], lagMs: ANSWER_MS },
+        async () => expectRecent(this.readActs().heardMs)),
+      this.#probe(profileOf('the ssh user', PROXY), () => this.logIn(USER), SSH_PAUSE_MS)
     ])
   }
 
   /** @returns the version of the shop */
-  async page (node: string): Promise<string> { return await this.#request(node, 'GET', '/') }
+  async page (node: string): Promise<string> { return await this.request(node, { headers: { host: ROUTE } }) }
 
   /** @returns the number that was acknowledged */
   async write (node: string): Promise<number> {
@@ -102,17 +129,44 @@ export class Clients {
     return this.#holder
   }
 
-  async #repeat (pauseMs: number, attempt: () => Promise<void>): Promise<void> {
-    if (this.#isStopped) return
-    await attempt()
-    void delay(pauseMs, null, { ref: false }).then(() => this.#repeat(pauseMs, attempt))
+  /** @returns the body @throws unless the status is 200 */
+  async request (node: string, options: RequestOptions): Promise<string> {
+    const signal = AbortSignal.timeout(ANSWER_MS)
+    const answer = await get({ ...options, host: this.#cluster.network.ip(node), signal })
+    if (!answer.startsWith('200 ')) throw new Error(answer.replace(/<.*/s, ''))
+    return answer.slice('200 '.length).trim()
   }
 
-  async #probe (client: string, needs: readonly string[], use: () => Promise<unknown>, pauseMs = PAUSE_MS) {
-    await this.#repeat(pauseMs, async () => {
+  /** Any certificate will do, so that only the agent can make the call fail. */
+  async callApi (node: string, token: string): Promise<void> {
+    const headers = { authorization: `Bearer ${token}` }
+    await this.request(node, { port: API_PORT, path: '/v1/epoch', headers, ca: [], rejectUnauthorized: false })
+  }
+
+  async logIn (user: string): Promise<void> {
+    const options = [
+      'IdentitiesOnly=yes', 'IdentityAgent=none', 'StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null',
+      'BatchMode=yes', 'LogLevel=error', 'KexAlgorithms=curve25519-sha256'
+    ]
+    const { stdout } = await run('ssh', [
+      '-F', 'none', '-i', this.#cluster.path(user), ...options.map(option => `-o${option}`),
+      '-W', this.#cluster.outside, `ssh://nobody@${this.#cluster.network.ip(SSH_NODE)}:2222`
+    ], { input: 'GET / HTTP/1.0\r\n\r\n', timeoutMs: ANSWER_MS })
+    if (!stdout.endsWith('received')) throw new Error('the target has not answered')
+  }
+
+  /** Resolves after the first attempt, and goes on until the run ends. */
+  async repeat (pauseMs: number, attempt: () => Promise<void>): Promise<void> {
+    if (this.#isStopped) return
+    await attempt()
+    void delay(pauseMs, null, { ref: false }).then(() => this.repeat(pauseMs, attempt))
+  }
+
+  async #probe (profile: ClientProfile, use: () => Promise<unknown>, pauseMs = PAUSE_MS): Promise<void> {
+    await this.repeat(pauseMs, async () => {
       const startMs = Date.now()
       const error = await use().then(() => null, ({ message }: Error) => message.replace(/\s+/g, ' ').slice(0, 120))
-      this.#journal.record({ type: 'probe', client, needs, startMs, error })
+      this.#journal.record({ type: 'probe', ...profile, startMs, error })
     })
   }
 
@@ -125,35 +179,51 @@ export class Clients {
     this.#journal.record({ type: 'look', node, startMs, ...seen })
   }
 
-  async #request (node: string, method: string, path: string): Promise<string> {
-    const host = this.#cluster.network.ip(node)
-    const answer = await get({ host, method, path, headers: { host: ROUTE }, signal: AbortSignal.timeout(ANSWER_MS) })
-    if (!answer.startsWith('200 ')) throw new Error(answer.replace(/<.*/s, ''))
-    return answer.slice('200 '.length).trim()
+  #startShopClients (): ReadonlyArray<Promise<void>> {
+    return [
+      ...NODES.flatMap(node => [
+        this.#probe(profileOf(`the page at ${node}`, SITE), () => this.page(node)),
+        this.#probe(profileOf(`the buyer at ${node}`, SITE, DATABASE), () => this.write(node)),
+        this.#probe(profileOf(`the sidecar at ${node}`, SIDECAR, DATABASE), () => this.#useSidecar(node))
+      ]),
+      this.#probe(profileOf('the queue', SITE, DATABASE), () => this.#readQueue()),
+      this.#probe({ ...profileOf('the worker', serviceOf('worker'), DATABASE), lagMs: ANSWER_MS + PAUSE_MS },
+        async () => expectRecent(this.#workerHeardMs))
+    ]
+  }
+
+  /** The secondary has its own copy of the zone, so no command about its primary may interrupt it. */
+  #startResolvers (): ReadonlyArray<Promise<void>> {
+    const hosts = { own: this.#cluster.network.ip(OWN), primary: this.#cluster.network.ip(DNS_NODE) }
+    this.#secondary = new Knot({ hosts, port: SECONDARY_PORT, primary: DNS_PORT, zones: [ZONE] })
+    return [
+      this.#probe(profileOf('the resolver', NAME_SERVER), () => resolveAt(`${hosts.primary}:${DNS_PORT}`)),
+      this.#probe({ client: 'the secondary', needs: [...NAME_SERVER.needs, 'node/*'], objects: [] }, async () => {
+        const addresses = await resolveAt(`${hosts.own}:${SECONDARY_PORT}`)
+        if (addresses.every(one => one === hosts.primary)) throw new Error('it lacks the services of other nodes')
+      }, SECONDARY_PAUSE_MS)
+    ]
   }
 
   async #query (node: string, method: string, query: string): Promise<{ server: string, numbers: number[] }> {
-    const [rows = '', server] = (await this.#request(node, method, `/cgi-bin/orders?${query}`)).split('server ')
+    const answer = await this.request(node, { method, path: `/cgi-bin/orders?${query}`, headers: { host: ROUTE } })
+    const [rows = '', server] = answer.split('server ')
     if (server === undefined) throw new Error('the answer is incomplete')
     return { server, numbers: (rows.match(/^\d+$/gm) ?? []).map(Number) }
   }
 
-  async #resolve (): Promise<void> {
-    const resolver = new Resolver({ timeout: ANSWER_MS, tries: 1 })
-    resolver.setServers([`${this.#cluster.network.ip(DNS_NODE)}:7453`])
-    await resolver.resolve4('web.service.hive.internal')
+  async #readQueue (): Promise<void> {
+    const { numbers } = await this.#query(NODES[0], 'GET', 'queue')
+    if (numbers.length === 0) throw new Error('nothing is stored under this host name')
   }
 
-  async #logIn (): Promise<void> {
-    const options = [
-      'IdentitiesOnly=yes', 'IdentityAgent=none', 'StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null',
-      'BatchMode=yes', 'LogLevel=error', 'KexAlgorithms=curve25519-sha256'
-    ]
-    const { stdout } = await run('ssh', [
-      '-F', 'none', '-i', this.#cluster.path(USER), ...options.map(option => `-o${option}`),
-      '-W', this.#cluster.outside, `ssh://nobody@${this.#cluster.network.ip(SSH_NODE)}:2222`
-    ], { input: 'GET / HTTP/1.0\r\n\r\n', timeoutMs: ANSWER_MS })
-    if (!stdout.endsWith('received')) throw new Error('the target has not answered')
+  /** Its users know both hosts, of which each release has at least one. */
+  async #useSidecar (node: string): Promise<void> {
+    const options = { path: '/cgi-bin/orders', auth: `${OFFICE.user}:${OFFICE.password}` }
+    await this.request(node, { ...options, headers: { host: OFFICE.host } }).catch(async (error: Error) => {
+      if (!/^40[34]/.test(error.message)) throw error
+      await this.request(node, { ...options, headers: { host: OFFICE.otherHost } })
+    })
   }
 
   async #receive (request: IncomingMessage): Promise<void> {

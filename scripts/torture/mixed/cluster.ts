@@ -8,9 +8,10 @@ import { Machine } from './machine/machine.ts'
 import { NODES } from './steps.ts'
 import { APP, composeFile, DNS_NODE, imageArchive, roleSource, SSH_NODE, USER } from './workload.ts'
 
-const OWN = 'client'
-/** This process has a network of its own, so the port is free. */
-export const OUTSIDE_PORT = 9_000
+/** The host of this process. */
+export const OWN = 'client'
+/** This process has a network of its own, so the ports are free. */
+export const [OUTSIDE_PORT, SECONDARY_PORT] = [9_000, 9_053]
 const SETUP_SECONDS = 300
 
 export class Cluster {
@@ -20,8 +21,11 @@ export class Cluster {
   readonly #machines = new Map<string, Machine>()
   readonly #cleanup: Cleanup
   readonly #folder: string
+  readonly #program: string | undefined
 
-  constructor (cleanup: Cleanup, folder: string) {
+  /** @param program - `hivemind` of another release */
+  constructor (cleanup: Cleanup, folder: string, program?: string) {
+    this.#program = program
     this.#cleanup = cleanup
     this.#folder = folder
     this.network = new Network(cleanup, [...NODES, OWN], OWN)
@@ -59,7 +63,7 @@ export class Cluster {
 
   /** It takes the place of an earlier machine of that name, which must be off. */
   async addMachine (name: string): Promise<void> {
-    this.#machines.set(name, new Machine(this.#cleanup, this.network, this.#folder, name))
+    this.#machines.set(name, new Machine(this.#cleanup, this.network, this.#folder, name, this.#program))
     await this.machine(name).bootFirst()
   }
 
@@ -68,6 +72,12 @@ export class Cluster {
     const { token } = JSON.parse(await this.prepare(via, 'join-token create --voter -o json', ...more)).item
     const own = ['--listen', this.network.address(name), '--token-file', this.write('join.token', token)]
     return [this.network.address(via), '--voter', ...own, ...more]
+  }
+
+  /** The key of the ssh user is in the file of that name. */
+  async addUser (name: string): Promise<void> {
+    runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', this.path(name))
+    await this.prepare(NODES[0], `user add ${name}`, readFileSync(this.path(`${name}.pub`), 'utf8').trim())
   }
 
   /** @param version - of the shop and of the role */
@@ -79,7 +89,6 @@ export class Cluster {
     for (const name of others) await this.prepare(name, `join --name ${name}`, ...await this.invite(name, first))
     const { recoveryKey } = JSON.parse(await type('secret rotate -o json')).item
     mkdirSync(this.path('repository'))
-    runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', this.path(USER))
     const deploy = async (): Promise<void> => {
       await type('role enable hypervisor')
       await type(`image import ${APP}`, this.write('image.tar', imageArchive()))
@@ -88,9 +97,11 @@ export class Cluster {
     const enableOthers = async (): Promise<void> => {
       const keyFile = this.write('recovery.key', recoveryKey)
       await type('backup enable', this.path('repository'), '--recovery-key-file', keyFile)
-      await type(`role enable dns --on ${DNS_NODE} --set clients=0.0.0.0/0`)
+      const secondary = this.network.ip(OWN)
+      await type(`role enable dns --on ${DNS_NODE} --set clients=0.0.0.0/0`,
+        '--set', `transfer.allow=${secondary}`, '--set', `transfer.notify=${secondary}:${SECONDARY_PORT}`)
       await type(`role enable ssh-proxy --on ${SSH_NODE} --set targets=${this.outside}`)
-      await type(`user add ${USER}`, readFileSync(this.path(`${USER}.pub`), 'utf8').trim())
+      await this.addUser(USER)
       await type('role enable', this.writeRole(version))
     }
     await Promise.all([deploy(), enableOthers()])

@@ -15,9 +15,21 @@ export interface Effect {
   readonly lasts?: true
 }
 
+export interface ClientProfile {
+  readonly client: string
+  /** The objects of the problems that would explain its failure; a final `*` is any text. */
+  readonly needs: readonly string[]
+  /** What it uses, in the words of commands. */
+  readonly objects: readonly string[]
+  /** For a client that reports by itself: how much later its failure may show. */
+  readonly lagMs?: number
+}
+
 interface Bodies {
-  /** One attempt of a client. `needs` has its object and those that it depends on; a final `*` is any text. */
-  probe: { client: string, needs: readonly string[], startMs: number, error: string | null }
+  /** One attempt of a client. */
+  probe: ClientProfile & { startMs: number, error: string | null }
+  /** One attempt of a client that was shut out, with the nodes that let it in. */
+  knock: { client: string, admittedBy: readonly string[] }
   /** What one agent says. The verdict is null if it does not answer. */
   look: { node: string, startMs: number, verdict: string | null, problems: readonly SeenProblem[] }
   /** An acknowledged write. `server` is different for each start of the database. */
@@ -55,6 +67,9 @@ export const entriesOf = <Type extends keyof Bodies>(history: History, type: Typ
   history.filter(entry => entry.type === type) as Array<Entry<Type>>
 
 export const timeOf = (atMs: number): string => new Date(atMs).toISOString().slice(11, 19)
+
+export const deniesChange = ({ code, output }: Entry<'command'>): boolean =>
+  code !== 0 && /nothing (was|has) changed/i.test(output)
 
 /** Whether a fault has begun since the cluster last settled. */
 export const isDisturbed = (history: History): boolean =>

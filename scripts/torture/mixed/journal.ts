@@ -41,6 +41,9 @@ export class Journal {
     switch (seen.type) {
       case 'probe':
         return this.#changes(seen.client, seen.error === null) && `${seen.client}: ${seen.error ?? 'works'}`
+      case 'knock':
+        return this.#changes(seen.client, seen.admittedBy) &&
+          `${seen.client}: gets in at ${seen.admittedBy.join(', ') || 'no node'}`
       case 'look': {
         const names = seen.problems.map(({ type, object }) => `${type} ${object}`)
         return this.#changes(seen.node, [seen.verdict, names]) && [

@@ -1,11 +1,12 @@
 /**
- * The checker of the mixed run. It knows no fault and no incident, only five laws (scripts/torture/README.md). Each
- * allowance names the page of the manual that states it. Pure.
+ * The checker of the mixed run. It knows no fault and no incident, only seven laws (scripts/torture/README.md). Each
+ * allowance of the first five names the page of the manual that states it. The last two make none for the manual. Pure.
  */
-import { type Entry, entriesOf, type Facts, type History, type SeenProblem, timeOf } from './history.ts'
+import { excusesOf } from './excuses.ts'
+import { deniesChange, type Entry, entriesOf, type Facts, type History, type SeenProblem, timeOf } from './history.ts'
 
 export interface Violation {
-  readonly law: 1 | 2 | 3 | 4 | 5 | 'calm'
+  readonly law: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 'calm'
   readonly atMs: number
   readonly text: string
 }
@@ -16,7 +17,7 @@ const NEXT_PROBLEM_MS = 15_000
 export const RECOVERY_MS = 120_000
 
 export const violationsOf = (history: History): readonly Violation[] =>
-  [silentOutages, failedRecoveries, brokenPromises, silentLosses, doubleHolders, falseNotices]
+  [silentOutages, failedRecoveries, brokenPromises, silentLosses, doubleHolders, interruptions, openings, falseNotices]
     .flatMap(law => [...law(history)])
 
 const lookText = ({ node, verdict, problems }: Entry<'look'>): string => verdict === null
@@ -83,9 +84,6 @@ function * failedRecoveries (history: History): Iterable<Violation> {
     if (complaints.length > 0) yield { law: 2, atMs: end.atMs, text: `after two minutes, ${complaints.join('; ')}` }
   }
 }
-
-const deniesChange = ({ code, output }: Entry<'command'>): boolean =>
-  code !== 0 && /nothing (was|has) changed/i.test(output)
 
 function * wrongEffects (command: Entry<'command'>, before: Facts, after: Facts): Iterable<string> {
   for (const { fact, becomes, lasts } of command.effects) {
@@ -188,6 +186,34 @@ function * doubleHolders (history: History): Iterable<Violation> {
     reported.add(fence)
     yield { law: 5, atMs, text: `${node} acts under fence ${fence}, after ${holder.node} did under ${holder.fence}` }
   }
+}
+
+/** Law 6: without a fault no client fails, unless a command has named its object or announced the interruption. */
+function * interruptions (history: History): Iterable<Violation> {
+  const [excuses, reported] = [excusesOf(history), new Set<string>()]
+  for (const { client, objects, startMs, lagMs = 0, atMs, error } of entriesOf(history, 'probe')) {
+    if (error === null) reported.delete(client)
+    if (error === null || reported.has(client)) continue
+    if (excuses.some(one => atMs >= one.fromMs && startMs - lagMs <= one.untilMs && one.covers(objects))) continue
+    reported.add(client)
+    yield { law: 6, atMs, text: `${client} fails unannounced (${error})${occasionOf(history, atMs)}` }
+  }
+}
+
+/** Law 7: what was closed stays closed. No step names it again, so nothing excuses an opening. */
+function * openings (history: History): Iterable<Violation> {
+  const inside = new Set<string>()
+  for (const { client, admittedBy, atMs } of entriesOf(history, 'knock')) {
+    if (admittedBy.length === 0) inside.delete(client)
+    if (admittedBy.length === 0 || inside.has(client)) continue
+    inside.add(client)
+    yield { law: 7, atMs, text: `${client} gets in at ${admittedBy.join(', ')}${occasionOf(history, atMs)}` }
+  }
+}
+
+function occasionOf (history: History, atMs: number): string {
+  const command = entriesOf(history, 'command').findLast(({ startMs }) => startMs <= atMs)
+  return command === undefined ? '' : `, ${atMs <= command.atMs ? 'during' : 'after'} "${command.line}"`
 }
 
 /** Before the first fault, every notice is false. */

@@ -1,6 +1,7 @@
 /** Types the commands of a mixed run, each of them once, and records what they promised and what followed. */
 import { globSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { type AppStatus, DEPLOYER } from '@hivemind/contracts'
 import { until } from '../../../test/support/until.ts'
 import type { Clients } from './clients.ts'
@@ -9,13 +10,15 @@ import type { Faults } from './faults.ts'
 import { type Effect, entriesOf, type Facts, isDisturbed } from './history.ts'
 import type { Journal } from './journal.ts'
 import { Repository } from './repository.ts'
-import { type CommandName, NODES } from './steps.ts'
-import { APP, commandOf, ROLE, VOLUME } from './workload.ts'
+import { type CommandName, NODES, parseSteps, SETTINGS } from './steps.ts'
+import { APP, commandOf, ROLE, VOLUME, variableOf } from './workload.ts'
 
 export const FIRST_VERSION = '1.0.0'
 /** After this time the operator presses Ctrl-C. A command may rightly wait for the end of a fault. */
 const PATIENCE_SECONDS = { usual: 180, duringFault: 90 }
 const READ_MS = 30_000
+/** A service stays at scale 0 until each of its clients has tried it. */
+const PAUSE_MS = 3_000
 
 const lasting = (fact: string, becomes: string): Effect => ({ fact, becomes, lasts: true })
 
@@ -30,6 +33,7 @@ export class Operator {
   readonly #drained = new Set<string>()
   #versions = 0
   #commands = 0
+  #isObserving = true
   /** A write that is newer than all backups, so that a restore must take it away. */
   #marker = 0
 
@@ -68,6 +72,16 @@ export class Operator {
       case 'scale':
         return await this.type(['app', 'scale', APP, `web=${operand}`],
           [lasting('the scale', operand), { fact: 'the lack of replicas', becomes: '0' }])
+      case 'restart': return await this.type(['app', 'restart', APP, operand])
+      case 'variable': {
+        const file = this.#cluster.write('variables', `${variableOf(operand)}=value-${++this.#versions}\n`)
+        return await this.type(['app', 'env', 'set', APP, '--file', file])
+      }
+      case 'configure':
+        return await this.type(['role', 'update', operand, '--set', `${SETTINGS[operand]}=${1_000 + ++this.#versions}`])
+      case 'pause': return await this.#unobserved(() => this.#pause(operand))
+      case 'during': return await this.#unobserved(() => this.#overlap(operand))
+      case 'restart-agent': return await this.#unobserved(async () => this.#restartAgent(await this.resolve(operand)))
       case 'backup': return await this.type(['app', 'backup', APP], [{ fact: 'the list of snapshots' }])
       case 'restore': return await this.#restore()
       case 'salvage': return await this.#restore('--salvage')
@@ -112,7 +126,7 @@ export class Operator {
 
   /** Pages are requested once, because the next request must see a change. @returns null if a fault interferes */
   async observe (): Promise<Facts | null> {
-    if (isDisturbed(this.#journal.history)) return null
+    if (!this.#isObserving || isDisturbed(this.#journal.history)) return null
     const pages = await Promise.all(NODES.map(node => this.#clients.page(node).catch(error => `${error} at ${node}`)))
     const running = this.#nodesOf('web').length
     const facts: Record<string, string> = {
@@ -127,7 +141,7 @@ export class Operator {
       facts[`the load of ${node}`] = `${this.#cluster.machine(node).countContainers()} containers`
     const [orders, scale, members] = await Promise.all([
       this.#read(async () => await this.#clients.read(this.#node)),
-      this.#read(async () => await this.#scale()),
+      this.#read(async () => (await this.#status()).services.find(({ service }) => service === 'web')?.wanted),
       this.#read(async () => await this.#cluster.machine(this.#node).client.members())
     ])
     if (orders !== null) facts['the last write'] = orders.includes(this.#marker) ? 'served' : 'gone'
@@ -163,11 +177,11 @@ export class Operator {
     return await until('an answer', attempt, READ_MS).then(({ found }) => found ?? null, () => null)
   }
 
-  async #scale (): Promise<number | undefined> {
+  async #status (): Promise<AppStatus> {
     const ask = { role: DEPLOYER, ask: 'app-show', input: { name: APP }, reads: true }
     const reply = await this.#cluster.machine(this.#node).client.askRole(ask)
     if (reply.type !== 'reply') throw new Error('the deployer does not answer')
-    return (reply.reply.item.answer as unknown as AppStatus).services.find(({ service }) => service === 'web')?.wanted
+    return reply.reply.item.answer as unknown as AppStatus
   }
 
   /** The node of each container of a service. */
@@ -179,6 +193,40 @@ export class Operator {
     const output = await this.type(words, [lasting('the release', version)])
     const number = /release (\d+) of \S+ serves/.exec(output ?? '')?.[1]
     if (number !== undefined) this.#releases.push({ number, version })
+  }
+
+  /** In the middle of a step, facts say nothing about one command. Lasting effects are checked after the step. */
+  async #unobserved (step: () => Promise<void>): Promise<void> {
+    const wasObserving = this.#isObserving
+    this.#isObserving = false
+    try { await step() } finally { this.#isObserving = wasObserving }
+  }
+
+  async #pause (service: string): Promise<void> {
+    await this.type(['app', 'scale', APP, `${service}=0`])
+    await delay(PAUSE_MS)
+    await (service === 'web' ? this.perform('scale', '2') : this.type(['app', 'scale', APP, `${service}=1`]))
+  }
+
+  /** A colleague types a command as soon as the cluster has the release. */
+  async #overlap (operand: string): Promise<void> {
+    const [variant, ...words] = operand.split(' ')
+    const [second] = parseSteps(words.join(' '))
+    if (second?.type !== 'command') throw new Error(`"${operand}" has no second command`)
+    const { wanted } = await until('the status of the shop', () => this.#status())
+    let hasEnded = false
+    await Promise.all([
+      this.perform('apply', variant).finally(() => { hasEnded = true }),
+      until('the rollout', async () => hasEnded || (await this.#status()).wanted !== wanted)
+        .then(() => this.perform(second.name, second.operand))
+    ])
+  }
+
+  async #restartAgent (node: string): Promise<void> {
+    const machine = this.#cluster.machine(node)
+    await this.type(['agent', 'stop'], [], node)
+    machine.startAgent()
+    await until(`${node} to know the leader`, async () => (await machine.client.status()).leader?.name)
   }
 
   async #restore (...options: readonly string[]): Promise<void> {

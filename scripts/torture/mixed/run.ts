@@ -1,5 +1,5 @@
 /**
- * The mixed run: commands and faults on three real nodes, whose history must obey five laws
+ * The mixed run: commands and faults on three real nodes, whose history must obey seven laws
  * (scripts/torture/README.md). Start reading at `laws.ts`.
  *
  * Creates namespaces and disk images as root, and a folder that stays after a failure. Call `enterOwnNetwork` first.
@@ -21,6 +21,7 @@ import { buildClock } from './machine/machine.ts'
 import { FIRST_VERSION, Operator } from './operator.ts'
 import { settle } from './recovery.ts'
 import { drawRounds, type FaultName, type Step } from './steps.ts'
+import { shutOutStrangers } from './strangers.ts'
 
 export type Plan =
   | { readonly seed: number, readonly minutes: number, readonly faults: readonly FaultName[] }
@@ -32,7 +33,7 @@ type Say = (line: string) => void
 const CONTEXT_MS = 180_000
 
 export const mixedUnavailable = (): string | false =>
-  appsUnavailable() || imagesUnavailable('ext4') || unavailable('restic', 'btrfs', 'sshd', 'ssh', 'wg')
+  appsUnavailable() || imagesUnavailable('ext4') || unavailable('restic', 'btrfs', 'sshd', 'ssh', 'wg', 'knotd')
 
 function * stepsOf (plan: Plan): Iterable<Step> {
   if ('steps' in plan) return yield * plan.steps
@@ -60,10 +61,10 @@ class MixedRun {
   #command: Promise<unknown> = Promise.resolve()
   #printedMs = 0
 
-  constructor (say: Say, cleanup: Cleanup, folder: string) {
+  constructor (say: Say, cleanup: Cleanup, folder: string, program?: string) {
     this.#say = say
     this.#journal = new Journal(join(folder, 'timeline.txt'))
-    this.#cluster = new Cluster(cleanup, folder)
+    this.#cluster = new Cluster(cleanup, folder, program)
     this.#clients = new Clients(cleanup, this.#cluster, this.#journal)
     this.#faults = new Faults(this.#cluster, this.#clients, this.#journal)
     this.#operator = new Operator(this.#cluster, this.#clients, this.#faults, this.#journal)
@@ -114,6 +115,7 @@ class MixedRun {
       case 'heal': return await this.#faults.end(`${step.name} ${step.node}`)
       case 'wait': return await delay(step.seconds * 1_000)
       case 'notices': return await this.#operator.enableNotices()
+      case 'close': return await shutOutStrangers(this.#cluster, this.#clients, this.#journal)
       case 'settle':
         await this.#faults.endAll()
         await this.#command
@@ -123,8 +125,11 @@ class MixedRun {
   }
 }
 
-/** @returns a line for each violation, and one if the run could not go on */
-export async function tortureMixed (say: Say, plan: Plan): Promise<readonly string[]> {
+/**
+ * @param program - `hivemind` of another release
+ * @returns a line for each violation, and one if the run could not go on
+ */
+export async function tortureMixed (say: Say, plan: Plan, program?: string): Promise<readonly string[]> {
   const lacking = mixedUnavailable() || (setsClocks(plan) && unavailable('cc'))
   if (lacking !== false) throw new Error(`the mixed run ${lacking}`)
   const title = `mixed run, ${'seed' in plan ? `seed ${plan.seed}` : 'fixed steps'}`
@@ -144,7 +149,7 @@ export async function tortureMixed (say: Say, plan: Plan): Promise<readonly stri
     say(`  npm run torture -- --mixed --steps ${join(folder, 'steps.txt')}`)
   })
   try {
-    run = new MixedRun(say, cleanup, folder)
+    run = new MixedRun(say, cleanup, folder, program)
     cleanup.add(() => run?.check())
     await run.follow(stepsOf(plan))
   } catch (error) {

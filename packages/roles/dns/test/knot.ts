@@ -36,22 +36,28 @@ export interface Secondary {
   readonly zones: readonly string[]
   readonly primary: number
   readonly key?: string
+  /** The addresses of both servers, if they are not on loopback. */
+  readonly hosts?: { readonly own: string, readonly primary: string }
 }
 
 /** A server with its own zone, which clients with the key may transfer and update. */
 export interface Primary { readonly port: number, readonly zone: string, readonly file: string, readonly key: string }
 
-const always = (at: string, port: number): readonly string[] => [
-  `server:\n  listen: 127.0.0.1@${port}\n  rundir: ${at}\n  udp-workers: 1\n  tcp-workers: 1\n  background-workers: 1`,
+const LOOPBACK = { own: '127.0.0.1', primary: '127.0.0.1' }
+
+const always = (at: string, { port, hosts = LOOPBACK }: Pick<Secondary, 'port' | 'hosts'>): readonly string[] => [
+  `server:\n  listen: ${hosts.own}@${port}\n  rundir: ${at}`,
+  '  udp-workers: 1\n  tcp-workers: 1\n  background-workers: 1',
   "log:\n  - target: stderr\n    any: info",
   `database:\n  storage: ${at}`
 ]
 const keyLines = (key: string): string => `key:\n  - id: copy\n    algorithm: hmac-sha256\n    secret: ${key}`
 
-const asSecondary = (at: string, { zones, primary, key }: Secondary): readonly string[] => [
+const asSecondary = (at: string, { zones, primary, key, hosts = LOOPBACK }: Secondary): readonly string[] => [
   ...key === undefined ? [] : [keyLines(key)],
-  `remote:\n  - id: primary\n    address: 127.0.0.1@${primary}${key === undefined ? '' : '\n    key: copy'}`,
-  `acl:\n  - id: notify\n    address: 127.0.0.1\n    action: notify${key === undefined ? '' : '\n    key: copy'}`,
+  `remote:\n  - id: primary\n    address: ${hosts.primary}@${primary}${key === undefined ? '' : '\n    key: copy'}`,
+  `acl:\n  - id: notify\n    address: ${hosts.primary}`,
+  `    action: notify${key === undefined ? '' : '\n    key: copy'}`,
   `template:\n  - id: default\n    storage: ${at}\n    zonefile-sync: -1\n    journal-content: all\n    semantic-checks: off`,
   `zone:\n${zones.map(zone => `  - domain: ${zone}\n    master: primary\n    acl: notify`).join('\n')}`
 ]
@@ -72,7 +78,7 @@ export class Knot {
     const at = this.#directory
     if ('file' in choices) writeFileSync(join(at, `${choices.zone}.zone`), choices.file)
     const own = 'file' in choices ? asPrimary(at, choices) : asSecondary(at, choices)
-    const lines = [...always(at, choices.port), ...own]
+    const lines = [...always(at, choices), ...own]
     writeFileSync(join(at, 'knot.conf'), `${lines.join('\n')}\n`)
     const env = { ...process.env, PATH: `${process.env['PATH']}:/usr/sbin:/sbin` }
     this.#child = spawn('knotd', ['-c', join(at, 'knot.conf')], { stdio: ['ignore', 'pipe', 'pipe'], env })

@@ -26,11 +26,15 @@ fi
 mount -t overlay etc -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/etc-work /etc
 
 # What packaging/hivemind.service does, except that a fault can hold the restart back.
+# A line in /run/start stands for `systemctl start`.
+mkfifo /run/start
 while :; do
   while [ -e "$folder/$name.held" ]; do sleep 1; done
   "$@" &
   echo $! > /run/agent.pid
-  wait $! && break || case $? in 2 | 78 | 79) break ;; esac
+  code=0
+  wait $! || code=$?
+  case $code in 0 | 2 | 78 | 79) read -r _ < /run/start ;; esac
   sleep 2
 done >&2 &
 echo booted

@@ -40,6 +40,7 @@ function containerOf (pid: number): string | undefined {
 export class Machine {
   readonly name: string
   readonly client: Client
+  readonly #program: string
   readonly #folder: string
   readonly #network: Network
   readonly #disk: Image
@@ -47,8 +48,9 @@ export class Machine {
   /** Its first process; null while it is off. */
   #init: number | null = null
 
-  constructor (cleanup: Cleanup, network: Network, folder: string, name: string) {
+  constructor (cleanup: Cleanup, network: Network, folder: string, name: string, program = HIVEMIND) {
     this.name = name
+    this.#program = program
     this.#folder = folder
     this.#network = network
     this.#disk = new Image(cleanup, 'ext4', DISK_MIB)
@@ -67,7 +69,7 @@ export class Machine {
     const [command = '', ...words] = [
       ...this.#network.prefix(this.name), ...UNSHARE,
       'bash', join(import.meta.dirname, 'boot.sh'), this.name, this.#folder, this.#disk.path,
-      process.execPath, HIVEMIND, 'agent', 'run', '--standby', '--data-dir', this.#dataDir
+      process.execPath, this.#program, 'agent', 'run', '--standby', '--data-dir', this.#dataDir
     ]
     const log = openSync(this.#file('log'), 'a')
     const child = spawn(command, words, { stdio: ['pipe', 'pipe', log], detached: true })
@@ -86,7 +88,7 @@ export class Machine {
   /** Type a command of hivemind, and press Ctrl-C if it takes too long. */
   async type (words: readonly string[], patienceSeconds: number): Promise<CommandResult> {
     const prefix = [...this.#inside(), 'timeout', '--signal=INT', '--kill-after=10', String(patienceSeconds)]
-    return await run([...words, '--data-dir', this.#dataDir], HIVEMIND, { prefix })
+    return await run([...words, '--data-dir', this.#dataDir], this.#program, { prefix })
   }
 
   /** How many containers have a process whose command line begins so. */
@@ -102,6 +104,9 @@ export class Machine {
   }
 
   releaseAgent (): void { rmSync(this.#file('held'), { force: true }) }
+
+  /** Start an agent that was told to stop. */
+  startAgent (): void { runSystem(...this.#inside(), 'timeout', '60', 'sh', '-c', 'echo > /run/start') }
 
   freeze (): void {
     const stopped = new Set<number>()
