@@ -4,7 +4,7 @@
  *
  * A node that is only cut off may still serve its users, so it is switched off only if something can take its place.
  */
-import { BEHIND_INTERVALS } from '@hivemind/contracts'
+import { BEHIND_INTERVALS, FIRST_LINEAGE } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { mayRestartElsewhere } from '../../shared/fence.ts'
 import { isStandby } from '../../shared/vm.ts'
@@ -14,8 +14,6 @@ import type { Host, PlacementView } from '../view.ts'
 
 /** The guests of a lost node may go on writing, so a promotion that is overdue by more is left to a person. */
 const OVERDUE_MINUTES = 10
-/** The lineage of a cluster that was never restored or recovered. */
-const FIRST_LINEAGE = '0'
 
 /** What follows from the loss of a node. */
 export interface FailoverPlan {
