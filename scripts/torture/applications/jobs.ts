@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { draw, type RandomSource } from '@hivemind/base'
 import { DEPLOYER, isOpenRun, type RunStatus } from '@hivemind/contracts'
 import { sendSignal } from '@hivemind/system'
-import { dockerHostName } from '../../../packages/roles/hypervisor/src/hypervisor/networks/resolver/records.ts'
+import { hostNameOf } from '../../../packages/roles/hypervisor/src/hypervisor/networks/resolver/records.ts'
 import { Load } from '../../../test/applications/load.ts'
 import { type Shop, WEB } from '../../../test/applications/shop.ts'
 import { type AppHosts, HOSTS } from '../../../test/support/app-hosts.ts'
@@ -71,7 +71,7 @@ services:
 
 /** @param runs - in their order. @param events - the lines of the witness */
 function violationsOf (runs: readonly RunStatus[], events: readonly string[]): string[] {
-  const hosts = runs.map(({ replica }) => dockerHostName(replica))
+  const hosts = runs.map(({ replica }) => hostNameOf(replica, { runtime: {} }))
   const strangers = events.filter(line => !hosts.some(host => line.endsWith(host))).map(line => `unrecorded: ${line}`)
   return [...strangers, ...runs.flatMap(({ run, at, state, note }, nth) => {
     const [start, end] = [`start ${hosts[nth]}`, `end ${hosts[nth]}`]

@@ -3,7 +3,7 @@
  */
 import {
   BACKUP_JOB, BACKUP_RECORD, BACKUP_REPOSITORY, BACKUP_ROLE, logSchemas, READ_BACK, RELEASE_SNAPSHOT_SUPPORT,
-  REPLICA_SECRET_FIELD
+  REPLICA_SECRET_FIELD, SAVED_HOST_NAMES
 } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
 import { asksOf } from './commands.ts'
@@ -26,7 +26,7 @@ export const role = defineRole({
   holders: 'one',
   degraded: 'stop',
   stallMs: 600_000,
-  performs: [READ_BACK, RELEASE_SNAPSHOT_SUPPORT.uploads],
+  performs: [READ_BACK, RELEASE_SNAPSHOT_SUPPORT.uploads, SAVED_HOST_NAMES],
   watches: { members: true, resources: [...names, ...READ_KINDS], feeds: READ_TOPICS },
   proposes: { resources: names },
   // A job gives its node a password, and a record decides what a restore brings back.

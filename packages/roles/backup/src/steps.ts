@@ -110,7 +110,18 @@ function * follow (jobs: Run, state: SubjectState): Generator<Step, void, void> 
   // An impossible time gives way to that of the order. A later one would promise writes that the backup lacks.
   const at = Math.max(run.orderedAt, Math.min(...done.map(fact => fact.at > state.now ? 0 : fact.at)))
   const moment = snapshot === undefined ? { at } : momentOf(snapshot, state.view, state.now)
-  yield { type: 'record', activity, run: jobs, moment, parts: done.flatMap(({ parts }) => parts) }
+  yield { type: 'record', activity, run: jobs, moment, parts: withHostNames(done.flatMap(({ parts }) => parts), state) }
+}
+
+/** A record has at most 16 KiB, and a backup without host names is better than none. */
+const PARTS_BYTES_MAX = 15_000
+
+function withHostNames (parts: readonly BackupPart[], { subject, view }: SubjectState): readonly BackupPart[] {
+  const named = parts.map(part => {
+    const { hostNames } = subject.sources.find(({ type, name }) => type === part.type && name === part.name) ?? {}
+    return { ...part, ...hostNames && { hostNames } }
+  })
+  return view.keepsHostNames && JSON.stringify(named).length <= PARTS_BYTES_MAX ? named : parts
 }
 
 function failureOf (job: Job, { subject, view, stalledMs }: SubjectState): string | null {

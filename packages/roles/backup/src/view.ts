@@ -20,6 +20,8 @@ import {
   defineTopic,
   GUEST_KINDS,
   GUEST_TOPICS,
+  type HostNames,
+  hostNamesIn,
   isMarked,
   lifeOf,
   membershipOf,
@@ -34,6 +36,7 @@ import {
   readFacts,
   readRows,
   restoredFrom,
+  SAVED_HOST_NAMES,
   serviceSpec,
   VOLUME_DRIVER,
   volumeResourceName
@@ -78,6 +81,7 @@ export interface Source {
   /** Empty if its node has left the cluster. */
   readonly node: string
   readonly intervalMs: number
+  readonly hostNames?: HostNames
 }
 
 export interface Subject {
@@ -107,6 +111,8 @@ export interface BackupView {
   readonly awaitsUpgrade: boolean
   /** Whether the log takes the health of repositories. A holder of release 0.1.3 would ignore a repair. */
   readonly keepsHealth: boolean
+  /** Whether the log takes host names in a record. The schema of release 0.1.4 refuses them. */
+  readonly keepsHostNames: boolean
   /** Where hypervisors say that they have met damage, each with the id of its node. */
   readonly sightings: ReadonlyArray<{ readonly node: string, readonly secret: string, readonly at: number }>
   readonly subjects: Readonly<Record<string, Subject>>
@@ -168,7 +174,7 @@ export function selectView ({ resources, members, feeds, lineage = '', capabilit
   const news = [...records.filter(one => one.subject !== CLUSTER), ...resources.filter(({ kind }) => kind === APP.name)]
   return {
     lineage, subjects, nodes, lastChangeIndex: news.reduce((last, one) => Math.max(last, one.changedIndex ?? 0), 0),
-    keepsHealth: capabilities.includes(READ_BACK),
+    keepsHealth: capabilities.includes(READ_BACK), keepsHostNames: capabilities.includes(SAVED_HOST_NAMES),
     sightings: [...readFacts(DAMAGE_SIGHTINGS, feeds)]
       .flatMap(([id, { facts }]) => facts.sightings.map(one => ({ ...one, node: id }))),
     awaitsUpgrade: publishersOf(OFFERS, members).length > 0 && !capabilities.includes(PROTECTED_VOLUMES)
@@ -221,7 +227,8 @@ function addGuests (resources: readonly ResourceRow[], mounted: ReadonlySet<stri
     if (isMarked(row) || (isVolume && app !== undefined && !isOfApp)) subject(owner).isAdminOnly = true
     const type = isVolume ? 'volume' : 'machine'
     const { sources, hosts, images } = subject(owner)
-    sources.push({ id, type, name, node, intervalMs: backupIntervalMs(backup) })
+    const hostNames = hostNamesIn(row.definition)
+    sources.push({ id, type, name, node, intervalMs: backupIntervalMs(backup), ...hostNames && { hostNames } })
     hosts.push(node)
     // The backup of a disk contains the image that the disk began with. A kernel is on no disk, so it is saved too.
     const kernel = kernels.get(image ?? '')

@@ -1,5 +1,5 @@
 /** What the holder does over days, in the model. */
-import { chooseBackup, VOLUME_DRIVER } from '@hivemind/contracts'
+import { chooseBackup, SAVED_HOST_NAMES, VOLUME_DRIVER } from '@hivemind/contracts'
 import { ResticError } from '@hivemind/system/restic'
 import t from 'tap'
 import { config } from '../src/config.ts'
@@ -27,6 +27,21 @@ t.test('volumes are saved once in their interval, and an image only once', async
   const world = await backedUp()
   await world.run(180)
   t.equal(world.stored.length, 1 + 4 * 2)
+})
+
+t.test('a backup records the host names of a volume, once the upgrade is finished', async t => {
+  const world = new World()
+  const hostNames = [{ service: 'queue', name: '0123456789ab' }]
+  const volume = world.rows.get('volume.shop_a')
+  world.put('vm', 'volume.shop_a', { ...volume, definition: { ...volume?.definition, hostNames } })
+  const saved = () =>
+    world.view.subjects[SHOP]?.backups.flatMap(({ parts }) => parts).find(({ name }) => name === 'shop_a')
+  await world.enable()
+  await world.run(10)
+  t.strictSame([saved()?.type, saved()?.hostNames], ['volume', undefined])
+  world.capabilities.push(SAVED_HOST_NAMES)
+  await world.run(70)
+  t.strictSame(saved()?.hostNames, hostNames)
 })
 
 t.test('a preview gets no repository, and its images are not saved', async t => {

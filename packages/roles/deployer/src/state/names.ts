@@ -23,6 +23,8 @@ export const TAGS = {
   machine: 'hivemind-machine',
   /** Marks a replica that has given up its volumes to another revision. */
   yields: 'hivemind-yields',
+  /** Marks a stopped replica that has given up the addresses with which it ran. */
+  vacated: 'hivemind-vacated',
   /** How often in a row the replica was restarted for failing its health check. */
   healed: 'hivemind-healed',
   /** ID of the node on which the replica is to be replaced, because its own node has too many. */

@@ -27,6 +27,7 @@ import {
   readRows,
   replacementSets,
   replicaStatus,
+  reservationsIn,
   routeStatusOf,
   rulesDuring,
   type ServiceSpec,
@@ -41,7 +42,7 @@ import { originalOf, TAGS } from './names.ts'
 
 /** The kinds that rollouts write, besides the application. */
 export const WRITTEN_KINDS = [GUEST_KINDS.guest, GUEST_KINDS.network, ROUTE.name, POOL.name, SHADOW.name]
-export const READ_KINDS = [...WRITTEN_KINDS, MACHINE.name]
+export const READ_KINDS = [...WRITTEN_KINDS, MACHINE.name, GUEST_KINDS.fence]
 export const READ_TOPICS = [
   GUEST_TOPICS.guests,
   GUEST_TOPICS.hypervisors,
@@ -97,6 +98,11 @@ class Resources {
   readonly leaving: ReadonlySet<string>
   readonly networks: readonly ResourceRow[]
   readonly usedNetworks: ReadonlySet<unknown>
+  readonly guestsByAddress: ReadonlyMap<unknown, ResourceRow>
+  /** By application. */
+  readonly reservations: ReadonlyMap<string, ReadonlyArray<{ readonly network: string }>>
+  /** The IDs of the nodes that were switched off. */
+  readonly fenced: ReadonlySet<unknown>
   readonly restores: readonly Restore[]
   /** The memory of the guests that should run, by the ID of their node. */
   readonly usedMiB = new Map<string, number>()
@@ -118,9 +124,15 @@ class Resources {
     this.leaving = new Set(machines.filter(({ definition }) => isLeaving(definition)).map(({ row }) => row.name))
     this.restores = replacementSets(rows).filter(({ phase }) => phase !== 'cancelled')
     this.networks = rows.filter(({ kind }) => kind === GUEST_KINDS.network)
-    this.usedNetworks = new Set(rows.filter(({ kind }) => kind === GUEST_KINDS.guest)
-      .flatMap(({ definition }) => listOf<{ network?: unknown } | null>(definition['networks']))
-      .map(card => card?.network))
+    const cards = rows.filter(({ kind }) => kind === GUEST_KINDS.guest).flatMap(row =>
+      listOf<{ network?: unknown, address?: unknown } | null>(row.definition['networks']).map(card => ({ card, row })))
+    this.usedNetworks = new Set(cards.map(({ card }) => card?.network))
+    this.guestsByAddress = new Map(cards.map(({ card, row }) => [card?.address, row]))
+    const reservations = this.networks
+      .flatMap(({ name, definition }) => reservationsIn(definition).map(one => ({ ...one, network: name })))
+    this.reservations = Map.groupBy(reservations, ({ application }) => application)
+    this.fenced = new Set(rows.filter(row => row.kind === GUEST_KINDS.fence && row.definition['isOff'] === true)
+      .map(({ definition }) => definition['node']))
     for (const row of rows) this.usedMiB.set(row.parent, (this.usedMiB.get(row.parent) ?? 0) + reservedMiBOf(row))
   }
 }
@@ -196,6 +208,11 @@ export class Snapshot {
   find (kind: string, name: string): ResourceRow | undefined { return this.#resources.byName.get(`${kind}/${name}`) }
   routeWith (key: string): ResourceRow | undefined { return this.#resources.byKey.get(key) }
   isNetworkUsed (name: string): boolean { return this.#resources.usedNetworks.has(name) }
+  guestAt (address: string): ResourceRow | undefined { return this.#resources.guestsByAddress.get(address) }
+
+  networksReservedBy (app: string): readonly string[] {
+    return this.#resources.reservations.get(app)?.map(({ network }) => network) ?? []
+  }
 
   isRestoring (volume: string): boolean { return this.#resources.restores.some(({ names }) => names.has(volume)) }
 
@@ -258,6 +275,9 @@ export class Snapshot {
 
   /** Whether a node is drained, or its machine is about to be deleted. */
   isLeaving (node: MemberRow): boolean { return node.isDraining === true || this.#resources.leaving.has(node.name) }
+
+  /** Whether a node is certainly off. */
+  isFenced ({ id, reachable }: MemberRow): boolean { return !reachable && this.#resources.fenced.has(id) }
 
   takesGuests ({ id, reachable }: MemberRow): boolean { return reachable && this.#offers.has(id) }
 

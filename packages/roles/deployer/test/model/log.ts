@@ -33,7 +33,10 @@ export class ModelLog {
     const { from, ...fields } = body
     const row = this.get(body.id)
     if (row?.version !== from) return row === undefined ? 'HIVE_RESOURCE_UNKNOWN' : 'HIVE_RESOURCE_CHANGED'
-    if (type === 'resource-changed') return this.#put({ ...row, ...fields, version: from + 1 })
+    if (type === 'resource-changed') {
+      const isTaken = body.keys.some(key => this.rows.some(other => other !== row && other.keys.includes(key)))
+      return isTaken ? 'HIVE_KEY_TAKEN' : this.#put({ ...row, ...fields, version: from + 1 })
+    }
     this.remove(row)
     return null
   }

@@ -8,7 +8,8 @@ import {
   ROUTE_GROUPS,
   RUNTIME_OPTIONS,
   SHADOW,
-  SHADOW_TALLIES
+  SHADOW_TALLIES,
+  vmKeys
 } from '@hivemind/contracts'
 import type { Problem, ResourceRow, RoleFact, WriteResult } from '@hivemind/role'
 import { Reconciler } from '../../src/rollout/reconciler.ts'
@@ -77,6 +78,7 @@ export class Model {
   readonly trace: string[] = []
   #holder = new Reconciler(() => this.now, () => this.now)
   #fence = 1
+  #lastAddress = 0
   #seen = ''
   #stepAt = 0
   #absentUntil = 0
@@ -134,6 +136,9 @@ export class Model {
     if (one.isJob && this.events.includes(`start ${name}`)) this.violations.push(`${name} runs twice`)
     if (neighbours.some(other => other.revision !== one.revision && other.volumes.some(sharesIt)))
       this.violations.push(`${name} shares a volume with another revision`)
+    const others = this.containers.filter(other => other !== one && other.startedAt !== null)
+    if (others.some(({ identity }) => identity.cards.some(key => one.identity.cards.includes(key))))
+      this.violations.push(`${name} shares an address`)
     if (one.isClone && !this.#isApart(one)) this.violations.push(`${name} reaches the real application`)
     if (this.snapshots.noteStart(one, this.now)) this.violations.push(`${name} runs before its snapshot`)
     this.events.push(`start ${name}`)
@@ -163,8 +168,20 @@ export class Model {
     this.now += ms
   }
 
+  #assignAddresses (row: ResourceRow): void {
+    const cards = listOf<{ address?: string }>(row.definition['networks'])
+    if (cards.every(({ address }) => address !== undefined)) return
+    const networks = cards.map(card => {
+      const bytes = [++this.#lastAddress >> 8, this.#lastAddress & 255]
+      const mac = `02:00:00:00:${bytes.map(byte => byte.toString(16).padStart(2, '0')).join(':')}`
+      return { address: `10.0.${bytes.join('.')}`, mac, ...card }
+    })
+    this.log.change({ ...row, keys: vmKeys(row, { networks }) }, { networks })
+  }
+
   /** A model that has the real `placement` overrides this. */
   protected place (): void {
+    for (const row of this.replicas) this.#assignAddresses(row)
     for (const { id } of this.replicas) {
       const row = this.log.get(id) as ResourceRow
       const { exit } = this.containers.find(one => one.row.id === id && one.isJob) ?? {}

@@ -1,5 +1,5 @@
 /** A hypervisor of the model. What the program of a container does is in the name of its image. */
-import type { ProgramExit } from '@hivemind/contracts'
+import type { ProgramExit, ReplicaFields } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
 import { TAGS } from '../../src/state/names.ts'
@@ -27,6 +27,8 @@ export class Container {
   /** What its health check says, if it has one. The node sets it. */
   health: 'starting' | 'healthy' | 'unhealthy' | undefined
   wasHealthy = false
+  /** The addresses, MACs and host name with which its program has started. */
+  identity: { readonly cards: readonly string[], readonly hostname?: string | undefined } = { cards: [] }
   readonly madeAt: number
 
   constructor (row: ResourceRow, now: number) {
@@ -169,6 +171,7 @@ export class ModelNode {
     if (isAgain && (one.isJob || now < one.endedAt + TIMES_MS.pause * 2 ** one.restarts)) return
     Object.assign(one, { run, startedAt: now, restarts: isAgain ? one.restarts + 1 : 0, hangs: false })
     if ('healthCheck' in one.row.definition) Object.assign(one, { health: 'starting', wasHealthy: false })
+    one.identity = { cards: one.row.keys, hostname: (one.row.definition['replica'] as ReplicaFields).hostname }
     this.#events.started(one, this)
   }
 

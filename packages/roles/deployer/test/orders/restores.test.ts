@@ -20,9 +20,9 @@ const shop = (backup?: string, more: object = {}): Services => ({
 })
 
 function record (deployer: Deployer, name: string, hoursAgo: number, isAdminOnly = false, more = {}): void {
-  const { subject = 'app/shop', volume = 'shop_data' }: { subject?: string, volume?: string } = more
+  const { subject = 'app/shop', volume = 'shop_data', ...part }: { subject?: string, volume?: string } = more
   const counts = { files: 3, bytes: 9, addedBytes: 9, sizeMiB: 4_096 }
-  const parts = [{ type: 'volume', name: volume, snapshot: 'a'.repeat(64), ...counts }]
+  const parts = [{ type: 'volume', name: volume, snapshot: 'a'.repeat(64), ...counts, ...part }]
   const at = deployer.nowMs - hoursAgo * HOUR_MS
   deployer.put(BACKUP_RECORD.name, name, { subject, at, secret: 'hivemind-backup.a', parts, isAdminOnly })
 }
@@ -108,6 +108,17 @@ t.test('only an admin restores a removed application, or a volume that has left 
     const { restore } = await deployer.order('restore', { volumes: ['data'] }, ADMIN) as RestorePlan
     t.same([restore.record, restore.isUnmounted], ['new', true])
     t.has(await deployer.role.ask('app-restore-status', { name: 'shop' }, true), { restore: { id: restore.id } })
+  }
+})
+
+t.test('a restored volume gets the host names of its backup, or else keeps the present ones', async t => {
+  const [present, saved] = ['present', 'saved'].map(name => [{ service: 'db', name }])
+  for (const [hostNames, expected] of [[saved, saved], [undefined, present]]) {
+    const deployer = await deployed()
+    deployer.put('vm', 'volume.shop_data', { ...volumeDefinition(), hostNames: present }, OWNED)
+    record(deployer, 'newest', 0.5, false, { hostNames })
+    await deployer.order('restore', { volumes: ['data'] })
+    t.strictSame(deployer.rows('vm').find(({ name }) => name.includes('.new-'))?.definition['hostNames'], expected)
   }
 })
 

@@ -139,6 +139,9 @@ async function run (model: Model, variant: Variant): Promise<void> {
   client.apply(shop(hasUploads ? { web: uploads(true) } : {}))
   await model.reach('done')
   const volume = model.log.find('vm', 'volume.shop_data')
+  const identities = () => model.containers.filter(one => one.startedAt !== null && one.volumes.includes('shop_data'))
+    .map(({ identity }) => identity)
+  const [identity] = identities()
   model.load = 12
   // Shorter than the time that a replica gets for its requests, and if possible longer than the shortest watch.
   model.balancer.requestMs = hasUploads ? 4_000 : 8_000
@@ -164,6 +167,9 @@ async function run (model: Model, variant: Variant): Promise<void> {
   expectOneRelease(model, variant)
   const { id, parent } = model.log.find('vm', 'volume.shop_data') ?? {}
   assert.deepEqual([id, parent, model.violations], [volume?.id, volume?.parent, []])
+  const wasRenamed = model.events.some(text => text.startsWith('start shop.postgres.'))
+  assert.equal(identities()[0]?.hostname, identity?.hostname, 'the database has kept its host name')
+  if (!wasRenamed) assert.deepEqual(identities(), [identity], 'the database has kept its address')
 }
 
 t.test(`${SEEDS} runs with killed holders, leaders, hypervisors and clients end with one release`, async t => {

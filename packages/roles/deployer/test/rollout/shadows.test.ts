@@ -76,7 +76,8 @@ t.test('a clone has no port and no way out, copies external volumes, and runs on
     { parent: 'c', definition: { copy: { of: 'data' }, disks: [{ sizeMiB: 64 }] } }
   ])
   const db = model.log.find('vm', 'shop.shadow-3.db.2.1')?.definition
-  t.same([db?.['services'], listOf(db?.['networks'])], [[], [{ network: 'shop.shadow-3.default.internal' }]])
+  const networks = listOf<{ network: string }>(db?.['networks']).map(({ network }) => network)
+  t.same([db?.['services'], networks], [[], ['shop.shadow-3.default.internal']])
   t.match(db, { replica: { names: ['db'], isClone: true } })
   t.same([leftOf(model).filter(name => name.includes('seed')), model.violations], [[], []])
 })

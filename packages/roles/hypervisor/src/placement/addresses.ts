@@ -1,12 +1,12 @@
 /**
- * Assigns IP and MAC addresses to guests and nodes, and derives the unique keys that reserve them in the log. Pure.
+ * Assigns IP and MAC addresses to guests and nodes. Pure.
  *
  * The log refuses an address that another resource has, so this code only has to make conflicts rare. Neighbours may
  * still know the old MAC of a released address. So addresses are assigned round-robin, and a released one is used again
  * as late as possible.
  */
 import { createHash } from 'node:crypto'
-import type { ResourceRow } from '@hivemind/role'
+import { type Reservation, reservationsIn } from '@hivemind/contracts'
 import { supportsGuestNetworks } from '../compat.ts'
 import type { Network, NodeAddress } from '../shared/network.ts'
 import { addressOf, numberOf } from '../shared/subnet.ts'
@@ -27,7 +27,7 @@ export interface Assignment {
 
 export type LastAddresses = ReadonlyArray<readonly [network: string, address: number]>
 
-type AddressView = Pick<PlacementView, 'vms' | 'hosts' | 'members' | 'networks' | 'nodeAddresses'>
+type AddressView = Pick<PlacementView, 'vms' | 'hosts' | 'members' | 'networks' | 'nodeAddresses' | 'rows'>
 
 const NOTHING: Assignment = { cards: new Map(), added: [], removed: [] }
 
@@ -106,19 +106,22 @@ function missingNodes (
       .filter(([node]) => !present.has(`${network.id} ${node}`)).map(([node]) => ({ network, node })))
 }
 
-/** The IP and MAC addresses that guests, kept disks, nodes and gateways have. */
+/** The addresses that a network keeps for services of applications, while these have no replica that runs. */
+export const reservationsOf = ({ id }: Network, { rows }: Pick<PlacementView, 'rows'>): readonly Reservation[] =>
+  reservationsIn(rows.get(id)?.definition)
+
+/** The IP and MAC addresses that guests, stopped services, kept disks, nodes and gateways have. */
 class UsedAddresses {
   readonly #numbers = new Set<number>()
   readonly #macs = new Set<string>()
 
-  constructor ({ vms, networks, nodeAddresses, hosts }: AddressView) {
+  constructor ({ vms, networks, nodeAddresses, hosts, rows }: AddressView) {
     for (const { guests } of hosts.values())
       for (const { kept } of guests.values()) for (const address of kept?.addresses ?? []) this.#add(address)
-    for (const vm of vms.values()) {
-      for (const { address, mac } of declared(vm).networks) {
-        this.#add(address)
-        this.#macs.add(mac)
-      }
+    const cards = [...vms.values()].flatMap(vm => declared(vm).networks)
+    for (const { address, mac } of [...cards, ...networks.flatMap(one => reservationsOf(one, { rows }))]) {
+      this.#add(address)
+      this.#macs.add(mac)
     }
     for (const { gateway } of networks) this.#add(gateway)
     for (const { address } of nodeAddresses) this.#add(address)
@@ -157,22 +160,6 @@ class UsedAddresses {
       return mac
     }
   }
-}
-
-const keysOf = ({ networks = [] }: { readonly networks?: readonly Partial<Card>[] }): readonly string[] =>
-  networks.flatMap(({ address = '', mac = '' }) => [
-    ...address === '' ? [] : [`ip-${address}`], ...mac === '' ? [] : [`mac-${mac}`]
-  ])
-
-/**
- * The unique keys of a guest after its definition has changed to `next`. Keys that an operator has added stay.
- *
- * `placement` claims these keys instead of the schema. A kind that has resources already cannot get a schema with keys,
- * and a team may have used the kind `vm` before it enabled this role.
- */
-export const vmKeys = ({ keys, definition }: Pick<ResourceRow, 'keys' | 'definition'>, next: object): string[] => {
-  const before = keysOf(definition)
-  return [...new Set([...keys.filter(key => !before.includes(key)), ...keysOf(next)])]
 }
 
 /** The network cards of a guest as the log stores them: without empty fields, which would count as unique keys. */

@@ -6,12 +6,12 @@
  * outdated change, and the next pass decides again.
  */
 
-import { membershipOf, permits } from '@hivemind/contracts'
+import { membershipOf, permits, vmKeys } from '@hivemind/contracts'
 import { type ResourceRow, type RoleFact, type Sleep, steadyNow, type WriteOptions } from '@hivemind/role'
 import { NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TransferSecret } from '../shared/transfer-secret.ts'
 import { hasNode, isStandby, type Vm } from '../shared/vm.ts'
-import { AddressAssigner, type Assignment, type Card, type LastAddresses, vmKeys } from './addresses.ts'
+import { AddressAssigner, type Assignment, type Card, type LastAddresses } from './addresses.ts'
 import { awaitsSwitch, setsIn } from './cluster/replacement-sets.ts'
 import type { Config } from './config.ts'
 import { Fencing } from './fencing/fencing.ts'

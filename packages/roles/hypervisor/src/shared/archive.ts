@@ -2,6 +2,7 @@
  * The archive of `hivemind vm export`: a tar file, compressed with gzip, with `guest.json` and then a file for each
  * disk or volume. It needs no image of the cluster. Pure.
  */
+import { hostNames } from '@hivemind/contracts'
 import * as z from 'zod'
 import { SIZE_MIN_MIB, volumeName } from './volume.ts'
 
@@ -21,7 +22,8 @@ export const archivedGuest = z.object({
   name: z.string().max(127),
   tags: z.record(z.string(), z.string()),
   definition: z.record(z.string(), z.unknown()),
-  volumes: z.array(z.object({ name: volumeName, sizeMiB: z.int().min(SIZE_MIN_MIB) })).max(16),
+  volumes: z.array(z.object({ name: volumeName, sizeMiB: z.int().min(SIZE_MIN_MIB), hostNames: hostNames.optional() }))
+    .max(16),
   /** Absent in archives of release 0.1.2. */
   instance: instanceId.optional()
 })

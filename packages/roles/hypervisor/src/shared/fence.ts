@@ -4,11 +4,12 @@
  * The fence is written before the node is switched off, and removed when the node is back. A node that boots in between
  * finds its fence, and starts none of the guests that may have another node by then.
  */
+import { GUEST_KINDS } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { declared, type Vm } from './vm.ts'
 
-export const FENCE_KIND = 'fence'
+export const FENCE_KIND = GUEST_KINDS.fence
 
 const fields = z.object({
   node: z.string().min(1).describe('Id of the node.'),

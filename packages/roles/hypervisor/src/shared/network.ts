@@ -2,7 +2,7 @@
  * The resource kind `network`: a network for guests that spans all hypervisors; and `network-address`, the address that
  * a hypervisor has in one. Pure.
  */
-import { GUEST_KINDS } from '@hivemind/contracts'
+import { GUEST_KINDS, reservations } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { NETWORK_DEFAULTS } from '../network-defaults.ts'
@@ -52,7 +52,13 @@ export interface Network extends Omit<z.output<typeof fields>, 'range'> {
 /** Whether the hypervisors build the network as a VXLAN, instead of using a bridge that each node already has. */
 export const isVxlan = ({ bridge }: Pick<Network, 'bridge'>): boolean => bridge === ''
 
-export const NETWORK = { name: NETWORK_KIND, schema: fields }
+/** A `Network` lacks the reservations, so that no hypervisor applies its rules again when they change. */
+export const NETWORK = {
+  name: NETWORK_KIND,
+  schema: fields.extend({
+    reservations: reservations.optional().describe('Of an application: the addresses of services that have stopped.')
+  })
+}
 
 /** The JSON Schema that the log enforces. The gateway is a unique key, so no other resource can have its address. */
 export const networkSchema = {

@@ -7,8 +7,8 @@
  * shows only those of its variant, and hides the life cycle, which `life-cycle/` of the contracts interprets.
  */
 import {
-  addedField, backupSchedule, diskFields, diskProperties, GUEST_KINDS, keepingFields, type LifeRecord, linkOf,
-  programExit, type ReplicaFields, relationFields, replicaFields, restoredFrom, type StandbyRecord,
+  addedField, backupSchedule, diskFields, diskProperties, GUEST_KINDS, hostNames, keepingFields, type LifeRecord,
+  linkOf, programExit, type ReplicaFields, relationFields, replicaFields, restoredFrom, type StandbyRecord,
   type StateChange, type StateFields, standbySeconds,volumeCopy
 } from '@hivemind/contracts'
 import { parseSelector, type ResourceRow } from '@hivemind/role'
@@ -89,6 +89,7 @@ const fields = z.object({
   ...diskFields,
   imported: importedFrom.optional().describe('The archive that its first installation comes from.'),
   restored: addedField(restoredFrom).describe('The backup that its first installation comes from.'),
+  hostNames: addedField(hostNames).describe('For a volume: the host names of the services that write to it.'),
   ...relationFields,
   problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
   task: z.string().default('')
@@ -120,7 +121,7 @@ type GuestField = 'image' | 'cpus' | 'memoryMiB' | 'networks' | 'whenLost' | 'st
 type MachineField = GuestField | 'processor' | 'commonProcessor' | 'firmware' | 'userData' | 'backup'
 type ContainerField = GuestField | 'command' | 'environment' | 'volumes' | keyof typeof runFields
 /** Any `Vm` can be asked whether it has one of these. In the other variants, their type is undefined. */
-type Feature = 'replica' | 'volumes' | 'copy' | 'grows' | 'backup' | 'standbySeconds'
+type Feature = 'replica' | 'volumes' | 'copy' | 'grows' | 'backup' | 'standbySeconds' | 'hostNames'
 
 type Variant<Own extends keyof VmFields> = LifeRecord & Pick<ResourceRow, 'tags'> &
   Pick<VmFields, CommonField | Own> & Partial<Record<Exclude<Feature, Own>, undefined>>
@@ -135,7 +136,7 @@ export interface Replica extends Variant<ContainerField | 'replica' | 'ready' | 
   readonly replica: ReplicaFields
 }
 /** A disk that containers mount. It never runs. */
-export interface Volume extends Variant<'backup' | 'standbySeconds' | 'grows' | 'copy'> {
+export interface Volume extends Variant<'backup' | 'standbySeconds' | 'grows' | 'copy' | 'hostNames'> {
   readonly type: 'volume'
   /** The name that containers and commands use. The name of the resource has a prefix before it. */
   readonly volumeName: string

@@ -8,7 +8,7 @@ import { containerSpec, type ServiceSpec, serviceDraft, serviceRights } from '..
 import { runtimeOptions } from '../applications/runtime-options.ts'
 import { firstInstallation } from '../life-cycle/transitions.ts'
 
-export const GUEST_KINDS = { guest: 'vm', network: 'network', image: 'image' } as const
+export const GUEST_KINDS = { guest: 'vm', network: 'network', image: 'image', fence: 'fence' } as const
 
 /** The tag that names the application of a replica, volume, network, route or pool. */
 export const APPLICATION_TAG = 'hivemind-app'
@@ -84,6 +84,8 @@ export interface ReplicaOrder
   extends Pick<ReplicaFields, 'application' | 'service' | 'revision' | 'isClone' | 'after' | 'reservedNames'> {
   readonly spec: ServiceSpec
   readonly diskGroup?: string | undefined
+  /** The host name that its service keeps, if the spec has none. */
+  readonly hostname?: string | undefined
   /** Set for the guest of a run. */
   readonly run?: Pick<ReplicaFields, 'attachHash'> | undefined
   /** The resources of `spec.image` and `spec.filesImage`. */
@@ -111,8 +113,8 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
   const written = volumes.filter(({ readOnly }) => !readOnly)
   const concurrent = (written.length > 0 && written.every(one => one.concurrent) && !runtime?.networkOf) || undefined
   const replica = {
-    application, service, revision, job, files, secrets, rights, readOnly, tmpfs, capDrop, hostname, extraHosts,
-    image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
+    application, service, revision, job, files, secrets, rights, readOnly, tmpfs, capDrop, extraHosts,
+    hostname: hostname ?? order.hostname, image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
     names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
     runtime, appArmor, sharesMemory, diskGroup, concurrent, after, reservedNames,
     ...order.run && { names: [], attachHash: order.run.attachHash }

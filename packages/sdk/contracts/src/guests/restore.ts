@@ -103,14 +103,15 @@ export function chooseBackup (query: BackupQuery, rows: readonly GuestRow[]): Ba
 
 /** The fields with which a node fills a new resource from a backup. */
 export const restoredFields = (
-  { subject, at, secret }: Backup, { snapshot }: BackupPart, salvage = false
-): Definition => ({ restored: { subject, snapshot, at, ...salvage && { salvage } }, secret })
+  { subject, at, secret }: Backup, { snapshot, hostNames }: BackupPart, salvage = false
+): Definition =>
+  ({ restored: { subject, snapshot, at, ...salvage && { salvage } }, secret, ...hostNames && { hostNames } })
 
 /** A new volume with the settings of another one, and with at least that size. */
 export function volumeLike (old: GuestRow | undefined, leastMiB = 0): Definition {
-  const { disks = [], storage = 'local', grows, backup, standbySeconds } = old?.definition ?? {}
+  const { disks = [], storage = 'local', grows, backup, standbySeconds, hostNames } = old?.definition ?? {}
   const sizeMiB = Math.max(leastMiB, ...(disks as ReadonlyArray<{ sizeMiB?: number }>).map(one => one.sizeMiB ?? 0))
-  return { ...volumeDefinition(sizeMiB || undefined, String(storage)), grows, backup, standbySeconds }
+  return { ...volumeDefinition(sizeMiB || undefined, String(storage)), grows, backup, standbySeconds, hostNames }
 }
 
 /** Whether the disks of a volume or machine are on a node that is gone or unreachable. */

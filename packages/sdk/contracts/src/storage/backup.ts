@@ -6,6 +6,7 @@
  */
 import { parseDuration } from '@hivemind/base'
 import * as z from 'zod'
+import { hostNames } from '../guests/identity.ts'
 import { type DefinitionOf, defineKind } from '../kind.ts'
 
 export const BACKUP_ROLE = 'hivemind-backup'
@@ -63,7 +64,9 @@ export const backupPart = z.object({
   /** What the repository did not have before. */
   addedBytes: count,
   /** The size that a volume had, and needs for a restore. */
-  sizeMiB: count.optional()
+  sizeMiB: count.optional(),
+  /** The host names that a volume had on record. */
+  hostNames: hostNames.optional()
 })
 export type BackupPart = z.output<typeof backupPart>
 
@@ -91,7 +94,7 @@ export const backupJobFact = z.discriminatedUnion('state', [
   /** `doneBytes` grows for as long as the work advances. */
   z.object({ state: z.literal('running'), doneBytes: count }),
   /** The repository has all parts. `at` is the time as of which they have the data. */
-  z.object({ state: z.literal('done'), at: time, parts: z.array(backupPart) }),
+  z.object({ state: z.literal('done'), at: time, parts: z.array(backupPart.omit({ hostNames: true })) }),
   z.object({ state: z.literal('failed'), problem: z.string().max(500) })
 ])
 export type BackupJobFact = z.output<typeof backupJobFact>

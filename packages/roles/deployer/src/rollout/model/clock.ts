@@ -54,6 +54,8 @@ export const LIMITS_MS = {
   silentJob: 60_000,
   /** The same for a run. The next run may start then, although this one may still be working. */
   silentRun: 300_000,
+  /** A replica starts with a new address if the log has refused it that of its service for this long. */
+  address: 20_000,
   /** How long a run waits for a node, its images and its dependencies. */
   waitingRun: 900_000,
   /** How long a scheduled run that is due waits for the end of the previous run. */

@@ -21,6 +21,7 @@ export interface NewReplica {
   readonly machine?: Machine | undefined
   /** ID of the node that the replica should get if it fits there. */
   readonly hint?: string | undefined
+  readonly hostname?: string | undefined
   readonly cause?: Cause
   /** The run that the guest is for. Its release is the one that serves, even while another is on trial. */
   readonly run?: Pick<Run, 'number' | 'release' | 'attachHash'>
@@ -44,13 +45,13 @@ export function missingPrerequisite (version: ServiceVersion, rollout: RolloutSt
 }
 
 export function createReplica (version: ServiceVersion, replica: NewReplica, rollout: RolloutState): Operation {
-  const { name, isStarted, reason, machine, hint, cause, run } = replica
+  const { name, isStarted, reason, machine, hint, hostname, cause, run } = replica
   const after = isLegacySpec(version.spec) ? [] : awaitedBy(version, rollout)
   const { revision, secret, images } = version
   const spec = withAliasResources(rollout.name, version)
   const diskGroup = diskGroupOf(rollout.name, spec, rollout.application)
   const prepared = replicaDefinition({
-    application: rollout.name, service: version.name, revision, spec, secret,
+    application: rollout.name, service: version.name, revision, spec, secret, hostname,
     diskGroup: supportsSharedDisks(rollout.snapshot.view) ? diskGroup : undefined,
     networks: networksOf(rollout.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },

@@ -8,6 +8,7 @@ import type { Machine, Replica } from '../../state/snapshot.ts'
 import type { Planned } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { candidateNodes, isIncurable } from './healing.ts'
+import { freeHostNames } from './host-names.ts'
 import { isSilent, nodeLossCause } from './lifecycle.ts'
 import { createReplica, missingPrerequisite, type NewReplica } from './new-replica.ts'
 
@@ -53,11 +54,13 @@ export function planReplicaSet (
 
   const blockedBy = vacancies.length === 0 ? '' : missingPrerequisite(version, rollout)
   const [names, replaced] = [freeNames(version, own), [...unfit]]
+  const hostNames = freeHostNames(version, all, members, rollout)
   const incurable = [...unfit.keys()].filter(replica => isIncurable(replica, version, rollout))
   const operations = (blockedBy === '' ? vacancies : []).map((machine, index) => {
     const hint = hintFor(replaced[index]?.[0], incurable, version, fit, rollout)
     const grounds = creationReason(rollout, machine, replaced[index])
-    return createReplica(version, { name: names.next().value, isStarted, machine, hint, ...grounds }, rollout)
+    const [name, hostname] = [names.next().value, hostNames.next().value]
+    return createReplica(version, { name, hostname, isStarted, machine, hint, ...grounds }, rollout)
   })
 
   const [wanted, kept] = [machines.length + rest, new Set(members)]

@@ -9,7 +9,9 @@ import type { Replica } from '../../state/snapshot.ts'
 import { LIMITS_MS } from '../model/clock.ts'
 import { operationsOf, type Planned } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
+import { keepAddresses } from './addresses.ts'
 import { settingsFailure } from './gates.ts'
+import { planHostNames } from './host-names.ts'
 import { FINISHED_JOB, type JobPlan, mayBeRunning, planJob, retireJobs, unfinishedJob } from './job.ts'
 import { bringsNewImage, isSnapshotDue } from './snapshot-need.ts'
 import { planUpdate, type UpdatePlan } from './update.ts'
@@ -52,7 +54,9 @@ export function planServices (all: readonly Replica[], rollout: RolloutState): W
   const names = [...order.map(({ name }) => name), ...fallback.keys(), ...replicas.map(({ service }) => service)]
   const plans = new Map<string, ServicePlan>()
   for (const name of new Set(names)) plans.set(name, planner.plan(name, plans))
-  return { services: [...plans.values()], operations: operationsOf([evictions, ...plans.values()]) }
+  const services = [...plans.values()]
+  const steps = keepAddresses(operationsOf([evictions, ...services]), services.map(one => one.service), all, rollout)
+  return { services, operations: operationsOf([planHostNames(replicas, rollout), steps]) }
 }
 
 /** Holds what is worked out once for all services of an application. */

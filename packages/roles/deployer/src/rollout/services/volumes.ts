@@ -26,7 +26,7 @@ const writesAlone = ({ volumes }: ServiceSpec): boolean =>
   volumes.some(({ readOnly, concurrent }) => !readOnly && !concurrent)
 
 /** Whether the replicas of a revision cannot run beside those of another revision. */
-const stopsFirst = (version: ServiceVersion | undefined): boolean =>
+export const stopsFirst = (version: ServiceVersion | undefined): boolean =>
   version !== undefined && (writesAlone(version.spec) || sharesNetwork(version.spec))
 
 /** Whether its volumes make a service stop before it starts again. */

@@ -54,13 +54,13 @@ function createCopies (clone: Clone, freezeSeconds: number, { snapshot, name: ap
     .find(row => hasDisks(lifeOf(row)) && !permits(lifeOf(row), 'mount'))
   if (unsettled !== undefined) return waiting(`the volume ${nameOf(unsettled)} moves, or has lost its node`)
   const operations = missing.map(({ name, mounts, original }) => {
-    const { disks, storage = 'local', grows } = original?.definition ?? {}
+    const { disks, storage = 'local', grows, hostNames } = original?.definition ?? {}
     const sizeMiB = Math.max(...[...mounts, ...listOf<{ sizeMiB?: number }>(disks)].map(one => one.sizeMiB ?? 0))
     // If the original has no disk yet, the clone gets an empty volume on any node.
     const from = original !== undefined && hasDisks(lifeOf(original)) ? original : undefined
     const definition = {
       ...volumeDefinition(sizeMiB || undefined, String(storage)), ...from && firstInstallation(from.parent),
-      ...grows === true && { grows },
+      ...grows === true && { grows }, ...hostNames !== undefined && { hostNames },
       copy: { set, count: originals.size, freezeSeconds, ...from && { of: nameOf(from) } } satisfies VolumeCopy
     }
     const tags = { [TAGS.app]: set, ...isClosed ? ADMIN_ONLY_MARK : markOf(original) }

@@ -125,8 +125,10 @@ export class Archives {
         const guest = { ...place, image, links: [], signal, log, volume }
         const copied = await copyContainer(guest, names, others.map(one => one.worker.placeOf(one.vm)), directory)
         // The sizes are read after the copy, because a volume may grow until its containers pause.
-        volumes = volumes.map(({ name, sizeMiB }) =>
-          ({ name, sizeMiB: Math.max(sizeMiB, neededMiB(volume(name).file, join(directory, volumeEntry(name)))) }))
+        volumes = volumes.map(one => {
+          const leastMiB = neededMiB(volume(one.name).file, join(directory, volumeEntry(one.name)))
+          return { ...one, sizeMiB: Math.max(one.sizeMiB, leastMiB) }
+        })
         return copied
       })
     }
@@ -143,7 +145,8 @@ export class Archives {
       const row = rows.find(one => one.name === resourceNameOf(name))
       const volume = row === undefined ? 'missing' : readVm(row)
       if (typeof volume === 'string') throw new Error(`there is no volume "${name}"`)
-      return hasDisks(volume) ? [{ name, sizeMiB: sizeOf(volume) }] : []
+      const { hostNames } = volume
+      return hasDisks(volume) ? [{ name, sizeMiB: sizeOf(volume), ...hostNames && { hostNames } }] : []
     })
   }
 

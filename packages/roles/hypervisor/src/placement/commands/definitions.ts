@@ -1,10 +1,9 @@
 /** Commands that define guests, and remove their definitions. */
 
-import { hasDisks, lifeOf } from '@hivemind/contracts'
+import { hasDisks, lifeOf, vmKeys } from '@hivemind/contracts'
 import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { restoreVm, VM_KIND, type Vm } from '../../shared/vm.ts'
-import { vmKeys } from '../addresses.ts'
 import { adminOnlyProblem, expectOpen, tagsByAdmin } from '../checks/admin-only.ts'
 import { applicationProblem, tagsProblem } from '../checks/applications.ts'
 import { resourceProblem } from '../checks/resources.ts'

@@ -1,13 +1,12 @@
 /** Defines a guest again from what its node has saved, with the image and the networks that the log lacks. */
 
-import { adoptDisks, hasDisks, matchesInstallation, withoutRelations } from '@hivemind/contracts'
+import { adoptDisks, hasDisks, matchesInstallation, withoutRelations, vmKeys } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
 import { IMAGE_KIND } from '../../shared/image.ts'
 import { isInUse, type KeptFact, newStamp, readSaved, type SavedGuest, type SavedRow } from '../../shared/kept.ts'
 import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../../shared/network.ts'
 import { declared, hasNode, isVolume, type NetworkCard, VM_KIND, type Vm, type VmChange } from '../../shared/vm.ts'
-import { vmKeys } from '../addresses.ts'
 import { resourceProblem } from '../checks/resources.ts'
 import { containersOf } from '../cluster/groups.ts'
 import type { KeptDisks } from '../cluster/kept-disks.ts'

@@ -6,10 +6,9 @@
  * trusted further than an operator would be. A guest that fails these checks waits for an admin's `vm adopt`.
  */
 
-import { adoptRunning } from '@hivemind/contracts'
+import { adoptRunning, vmKeys } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { declared, isGuest, readVm, startDefinition, VM_KIND, type Vm, type VmChange } from '../../shared/vm.ts'
-import { vmKeys } from '../addresses.ts'
 import { applicationProblem } from '../checks/applications.ts'
 import { cardsProblem } from '../checks/networks.ts'
 import { volumeResource } from '../cluster/lookup.ts'

@@ -15,11 +15,11 @@ import {
   advanceSet, allowExpiry, assignNode, completeDisks, dropMove, endSuspension, expiresWith, hasDisks, isMoving,
   isSuspended, leaveSet, lifeOf, matchesInstallation, moveOf, NO_RESTORE, type Replaced, type Replacement,
   rulesDuring, saveDisks, suspendGuest, takeOver, unassignNode, volumeStateOf, wasAdopted, wasCompleted,
-  wasEverCompleted, wasEverPlaced
+  wasEverCompleted, wasEverPlaced, vmKeys
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { declared, hasNode, isGuest, isReplica, readVm, type Vm, withChange } from '../../shared/vm.ts'
-import { type Card, vmKeys } from '../addresses.ts'
+import type { Card } from '../addresses.ts'
 import { groupOf, namespaceOf } from '../cluster/groups.ts'
 import { currentFact, isReachable } from '../cluster/nodes.ts'
 import { awaitsSwitch, mountedBy, type RowSet, setsIn, usersOf } from '../cluster/replacement-sets.ts'
@@ -281,9 +281,10 @@ class ReplacementStep {
  */
 function withPredecessor (replaced: Replaced, old: Vm, own: string, abandonedAt: number | null): Replaced {
   const ids = [old.id, ...replaced.ids, ...old.replaced?.ids ?? []].filter(id => id !== own).slice(0, PREDECESSORS_MAX)
-  const { driver, image, disks, storage, imported, restored } = declared(old)
+  const { driver, image, disks, storage, imported, restored, hostNames } = declared(old)
   const fields = {
-    driver, image, disks, storage, ...saveDisks(old), ...imported && { imported }, ...restored && { restored }
+    driver, image, disks, storage, ...saveDisks(old), ...imported && { imported }, ...restored && { restored },
+    ...hostNames && { hostNames }
   }
   const times = Object.entries({
     ...old.replaced?.abandonedAt, ...replaced.abandonedAt, ...abandonedAt !== null && { [old.id]: abandonedAt }

@@ -70,8 +70,10 @@ export const joinSet = (row: ResourceRow, volume: Volume, set: Pick<Membership, 
     { problem: '', ...enterSet({ ...set, name: volume.name, fields: settingsOf(volume) }) }
   )
 
-const settingsOf = (volume: Volume): ResourceRow['definition'] =>
-  ({ ...definedFields(volume), ...volume.grows === true && { grows: true } })
+const settingsOf = (volume: Volume): ResourceRow['definition'] => ({
+  ...definedFields(volume), ...volume.grows === true && { grows: true },
+  ...volume.hostNames && { hostNames: volume.hostNames }
+})
 
 /**
  * After which time a failover loses writes; 0 if a wrong clock hides that. The standby may share its clock with this

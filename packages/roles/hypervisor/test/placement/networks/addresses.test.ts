@@ -53,6 +53,13 @@ const allAddresses = (rows: readonly ResourceRow[]): readonly string[] => rows.f
     ? (definition['networks'] as ReadonlyArray<{ readonly address: string }>).map(({ address }) => address)
     : [definition['address'], definition['gateway']].filter(one => typeof one === 'string'))
 
+t.test('neither a guest nor a node gets the address that a stopped service keeps', async t => {
+  const reservations = [{ application: 'shop', service: 'db', address: '10.20.0.2', mac: '02:00:00:00:00:01' }]
+  const network = row('network', 'lan', { ...lan.definition, range: '10.20.0.2-10.20.0.3', reservations })
+  const { cards, added } = new AddressAssigner().assign(view([network, guest('web', {})], ['A']))
+  t.strictSame([added[0]?.address, cards.get('web')?.[0]?.address], ['10.20.0.3', undefined])
+})
+
 t.test('5,000 new guests get addresses and MACs in one pass', async t => {
   const rows = [lan, ...Array.from({ length: 5_000 }, (_, at) => guest(`v${at}`, {}))]
   const assigner = new AddressAssigner()

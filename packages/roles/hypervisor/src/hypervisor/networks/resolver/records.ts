@@ -1,14 +1,16 @@
 /** The names of the cluster that guests may look up: other guests, and services. Pure. */
-import { createHash } from 'node:crypto'
-import { guestNames, isCredibleAddress, type NamedGuest } from '@hivemind/contracts'
+import { hash } from 'node:crypto'
+import {
+  defaultHostName, guestNames, isCredibleAddress, type NamedGuest, type ReplicaFields
+} from '@hivemind/contracts'
 import { instancesByService, ipFamily, type RoleState } from '@hivemind/role'
 import { subnetText } from '../../../shared/network.ts'
 import { type Declared, declared, hasNode, readVm } from '../../../shared/vm.ts'
 import type { View } from '../../view.ts'
 import { type Applications, type ChosenServers, composeName, type NameRecord } from './scopes.ts'
 
-/** Twelve hexadecimal digits, like the ID by which Docker names a container. */
-export const dockerHostName = (guest: string): string => createHash('sha256').update(guest).digest('hex').slice(0, 12)
+export const hostNameOf = (guest: string, { hostname, runtime }: Pick<ReplicaFields, 'hostname' | 'runtime'>): string =>
+  hostname ?? defaultHostName(guest, runtime !== undefined, text => hash('sha256', text))
 
 /**
  * The names of a replica at one of its addresses. Docker also answers a container's host name, the name that Compose
@@ -19,14 +21,14 @@ function replicaNames (
   { name: guest, replica, networks }: Declared, address: string, claimants: Claimants
 ): readonly string[] {
   if (replica?.runtime === undefined || replica.names.length === 0) return replica?.names ?? []
-  const { application, service, hostname = dockerHostName(guest), names } = replica
+  const { application, service, names } = replica
   const network = networks.find(card => card.address === address)?.network ?? ''
   const limited = new Map(Object.entries(replica.runtime.aliasNetworks ?? {}))
   const domain = composeName(network)
   const aliases = names.filter(name => limited.get(name)?.includes(network) ?? true)
   const [owner = ''] = network.split('.')
   const isOwners = (name: string): boolean => owner !== application && claimants.get(name)?.has(owner) === true
-  return [...aliases, `${application}-${service}-1`, hostname]
+  return [...aliases, `${application}-${service}-1`, hostNameOf(guest, replica)]
     .flatMap(name => isOwners(name) ? [name] : [name, `${name}.${domain}`]).filter(name => /^[\w.-]+$/.test(name))
 }
 

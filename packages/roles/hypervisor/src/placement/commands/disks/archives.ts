@@ -6,7 +6,7 @@
  * existing disks stay in use until the new ones are complete.
  */
 import {
-  APPLICATION_TAG, checkRestore, firstInstallation, type ReplacementDraft, unassignNode, volumeLike
+  APPLICATION_TAG, checkRestore, firstInstallation, type ReplacementDraft, unassignNode, volumeLike, vmKeys
 } from '@hivemind/contracts'
 import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -19,7 +19,7 @@ import {
   withChange
 } from '../../../shared/vm.ts'
 import { resourceNameOf, sizeOf, volumeDefinition } from '../../../shared/volume.ts'
-import { storedCards, vmKeys } from '../../addresses.ts'
+import { storedCards } from '../../addresses.ts'
 import { importedTags } from '../../checks/admin-only.ts'
 import { resourceProblem } from '../../checks/resources.ts'
 import { expectVm, guestName, rowNamed } from '../../cluster/lookup.ts'
@@ -88,9 +88,10 @@ function importedRow (name: string, node: string, fields: ResourceRow['definitio
 /** The resources of the volumes in an archive. They get the storage of their container. */
 function volumeRows (container: Vm, { node, id, guest }: Input): readonly ResourceRow[] {
   const isClone = container.name !== guest.name
-  return guest.volumes.map(({ name: volume, sizeMiB }) => {
+  return guest.volumes.map(({ name: volume, sizeMiB, hostNames }) => {
     const name = resourceNameOf(volumeIn(volume, container.name, isClone))
-    return importedRow(name, node, volumeDefinition(sizeMiB, container.storage), { id, volume })
+    const definition = { ...volumeDefinition(sizeMiB, container.storage), ...hostNames && { hostNames } }
+    return importedRow(name, node, definition, { id, volume })
   })
 }
 
@@ -145,7 +146,8 @@ function draftOf (row: ResourceRow, { guest }: Input, view: PlacementView): Repl
   const { wanted, run, backup } = old?.definition ?? definition
   if (vm.type !== 'volume') return { name, parent, tags: row.tags, definition: { ...definition, wanted, run, backup } }
   const tags = old?.tags ?? (app !== undefined && vm.volumeName.startsWith(`${app}_`) ? importedTags(app, view) : {})
-  return { name, parent, tags, definition: { ...definition, ...old && volumeLike(old, sizeOf(vm)) } }
+  const hostNames = definition['hostNames'] ?? old?.definition['hostNames']
+  return { name, parent, tags, definition: { ...definition, ...old && volumeLike(old, sizeOf(vm)), hostNames } }
 }
 
 /** Only the volumes of a replica come back, since the deployer makes its successor. */

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { ReplicaFields } from '@hivemind/contracts'
 import { run } from '@hivemind/system'
 import type { GuestLink } from '../../../driver.ts'
-import { dockerHostName } from '../../../networks/resolver/records.ts'
+import { hostNameOf } from '../../../networks/resolver/records.ts'
 import type { Guest } from '../../../own-driver.ts'
 import { bundleOf, mountsOf } from '../paths.ts'
 import { DOCKER_RESOLVER, type Namespace, resolverLink } from './namespace.ts'
@@ -21,10 +21,6 @@ const IPV6_HOSTS: readonly Host[] = [
   { address: 'fe00::0', name: 'ip6-localnet' }, { address: 'ff00::0', name: 'ip6-mcastprefix' },
   { address: 'ff02::1', name: 'ip6-allnodes' }, { address: 'ff02::2', name: 'ip6-allrouters' }
 ]
-
-/** Names of guests may contain what host names cannot. */
-const hostNameOf = (name: string): string =>
-  name.replace(/[^A-Za-z0-9-]+/g, '-').replace(/^-+/, '').slice(0, 63).replace(/-+$/, '') || 'container'
 
 const hostLines = (hosts: readonly Host[], separator = '\t'): string =>
   hosts.map(({ address, name }) => `${address}${separator}${name}\n`).join('')
@@ -43,7 +39,7 @@ export function networkFiles (
   name: string, links: ReadonlyArray<Pick<GuestLink, 'address' | 'gateway' | 'nameServers' | 'searchDomain'>>,
   settings: Settings = {}
 ): EtcFiles {
-  const { runtime, hostname = runtime === undefined ? hostNameOf(name) : dockerHostName(name) } = settings
+  const [{ runtime }, hostname] = [settings, hostNameOf(name, settings)]
   const extraHosts = addedHosts(settings, links.find(({ gateway }) => gateway !== '')?.gateway)
   const own = links.map(({ address }) => ({ address, name: hostname }))
   const { dns = [] } = runtime ?? {}
