@@ -11,11 +11,19 @@ interface RegisteredService { readonly service: Service, health: Health, readonl
 
 type RegistryContext = Pick<Context<unknown>, 'publish' | 'report' | 'signal' | 'log'>
 
+/** A check that hangs must not keep the node's other services unpublished for longer. */
+const FIRST_CHECKS_MS = 3_000
+
 class ServiceRegistry {
   readonly #services = new Map<string, RegisteredService>()
   readonly #context: RegistryContext
   /** The last write of the file; each one waits for the one before. */
   #writing: Promise<void> = Promise.resolve()
+  /**
+   * Set while the first checks run. The agent keeps what the last process has published, and publishing "unknown"
+   * instead would take healthy services out of DNS.
+   */
+  #firstChecks: PromiseWithResolvers<void> | null = null
 
   private constructor (context: RegistryContext) { this.#context = context }
 
@@ -26,8 +34,19 @@ class ServiceRegistry {
     context.signal.throwIfAborted() // The role was revoked in the meantime.
     for (const service of services) registry.#start(service)
     context.signal.addEventListener('abort', () => registry.#stop(), { once: true })
-    registry.#publish()
+    await registry.#publishWhenChecked()
+    context.signal.throwIfAborted()
     return registry
+  }
+
+  async #publishWhenChecked (): Promise<void> {
+    this.#firstChecks = Promise.withResolvers()
+    const timer = setTimeout(this.#firstChecks.resolve, FIRST_CHECKS_MS)
+    this.#publish()
+    await this.#firstChecks.promise
+    clearTimeout(timer)
+    this.#firstChecks = null
+    this.#publish()
   }
 
   /** All services with their health. */
@@ -96,13 +115,20 @@ class ServiceRegistry {
 
   #publish (): void {
     const rows = this.list()
+    if (this.#firstChecks !== null) {
+      if (rows.every(({ health }) => health.state !== 'unknown')) this.#firstChecks.resolve()
+      return
+    }
     this.#context.publish(SERVICES, Object.fromEntries(
       rows.map(({ service, health }) => [`service/${service.name}`, factOf(service, health)])))
     const passing = rows.filter(({ health }) => health.state === 'passing').length
     this.#context.report(`${rows.length} services, ${passing} passing`)
   }
 
-  #stop (): void { for (const { cancel } of this.#services.values()) cancel.abort() }
+  #stop (): void {
+    for (const { cancel } of this.#services.values()) cancel.abort()
+    this.#firstChecks?.resolve()
+  }
 }
 
 /** Keeps the registry for as long as this node holds the role. */

@@ -72,13 +72,12 @@ t.test('headers of a check survive a restart, outside the file that release 0.1.
   const checkAfterRestart = async (): Promise<string | undefined> => {
     cluster.restart()
     await cluster.settled()
-    await until(() => published(cluster)['service/shop']?.health !== 'unknown')
     return published(cluster)['service/shop']?.health
   }
   await t.rejects(register(['Host']), /a header must be "NAME: VALUE"/)
   await register(['Host: a.test'])
   t.notMatch(readFileSync('services.json', 'utf8'), /headers/)
-  t.equal(await checkAfterRestart(), 'passing')
+  t.equal(await checkAfterRestart(), 'passing', 'a new process checks before it publishes')
   await register()
   t.equal(await checkAfterRestart(), 'failing', 'a new registration replaces them')
   await cluster.ask('deregister', { name: 'shop' })
