@@ -63,7 +63,7 @@ export interface ProxyStatus {
 }
 
 /** A few errors are normal, so a problem needs both this number and a share of the requests. */
-const ERRORS_MIN = 3
+export const ERRORS_MIN = 3
 const LOOP_DETECTED = 508
 const SHARES = { warning: 0.1, critical: 0.5 } as const
 /** Clients also abandon long polls, so abandoned requests count only if nearly no request is answered. */

@@ -4,7 +4,7 @@
  */
 import { ConnectProbes, type Endpoint } from '@hivemind/system'
 import { askNginx } from '../control/client.ts'
-import { type Errors, isOutage, type RouteStatus } from '../problems.ts'
+import { ERRORS_MIN, type Errors, isOutage, type RouteStatus } from '../problems.ts'
 import { balancedPool, instancesOf } from '../routes/groups.ts'
 import { endpointOf, type Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
@@ -76,6 +76,12 @@ const WINDOW_MS = 300_000
 
 interface Reading extends Errors { readonly atMs: number }
 
+/** The reading since which every request has failed. Earlier successes must not make an outage look partial. */
+function outageStart (readings: readonly Reading[]): Reading | undefined {
+  const { requests = 0, errors = 0 } = readings.at(-1) ?? {}
+  return readings.find(one => errors - one.errors >= Math.max(ERRORS_MIN, requests - one.requests))
+}
+
 /** The latest requests of each route, and how many of them have failed. */
 export class ErrorWindow {
   /** The readings of each route, the oldest first. Of readings with equal counts, only the latest is kept. */
@@ -95,7 +101,7 @@ export class ErrorWindow {
   /** @returns null when the route had no requests in the window */
   of (route: string): Errors | null {
     const readings = this.#readings.get(route) ?? []
-    const [first, last] = [readings[0], readings.at(-1)]
+    const [first, last] = [outageStart(readings) ?? readings[0], readings.at(-1)]
     if (first === undefined || last === undefined || first === last) return null
     const abandoned = (last.abandoned ?? 0) - (first.abandoned ?? 0)
     const impatient = (last.impatient ?? 0) - (first.impatient ?? 0)

@@ -166,3 +166,12 @@ t.test('a burst of errors ends with the first good requests, but errors that ret
   })
   t.same(found, [false, false, false, false, true, true, false, false])
 })
+
+t.test('earlier successes do not count once every request fails', async t => {
+  const window = new ErrorWindow()
+  const found = ([[0, 0], [18, 0], [20, 2], [22, 4], [24, 5]] as const).map(([requests, errors], at) => {
+    window.add({ shop: { requests, errors, status: 502 } }, at * 5_000)
+    return `${window.of('shop')?.errors}/${window.of('shop')?.requests}`
+  })
+  t.same(found.slice(1), ['0/18', '2/20', '4/4', '5/24'])
+})
