@@ -3,7 +3,7 @@
  * docs/how-to/floating-ip.md.
  */
 import { TOKEN_SECRETS } from '@hivemind/clouds'
-import { logSchemas, MACHINE } from '@hivemind/contracts'
+import { logSchemas, MACHINE, ROUTES } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { ADDRESSES } from './address.ts'
 import { AddressKeeper } from './address-keeper.ts'
@@ -27,7 +27,7 @@ export const role = defineRole({
   degraded: 'continue', // The leases of the addresses end by themselves, and a short loss of the quorum ends none.
   stallMs: 120_000,
   nice: 0,
-  watches: { members: true, resources: [ADDRESSES.name, MACHINE.name], feeds: [READINESS] },
+  watches: { members: true, resources: [ADDRESSES.name, MACHINE.name], feeds: [READINESS, ROUTES.name] },
   protects: { reserved: ['address'] },
   publishes: [READINESS],
   proposes: { resources: [ADDRESSES.name] },

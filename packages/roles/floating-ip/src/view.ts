@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { ANYBODY, isLeaving, isUnreached, MACHINE, pickFields, readRows } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow, RoleState } from '@hivemind/role'
 import { ADDRESSES, type Address, readAddress } from './address.ts'
-
+import { avoidOutages, balancersIn } from './balancers.ts'
 
 /** Topic on which each node publishes whether it is ready for each IP address. */
 export const READINESS = 'addresses'
@@ -51,6 +51,7 @@ export function selectView ({ self, members, resources, feeds }: RoleState): Vie
       isLeaving(machines.get(member.name) ?? { state: 'ready' }) ? { ...member, isDraining: true } : member
     )
   const facts = new Map(feeds.filter(({ topic }) => topic === READINESS).map(({ origin, facts }) => [origin, facts]))
+  const balancers = balancersIn(feeds)
   const read = resources.filter(({ kind }) => kind === ADDRESSES.name)
     .sort((one, other) => one.name < other.name ? -1 : 1)
     .map(row => ({ row, address: readAddress(row) }))
@@ -62,9 +63,10 @@ export function selectView ({ self, members, resources, feeds }: RoleState): Vie
       const holder = members.find(({ id }) => id === address.holder)
       const machine = machines.get(holder?.name ?? '')
       const departure = holder?.failedIndex ?? holder?.drainedIndex ?? (machine && isLeaving(machine) && machine.index)
+      const reported = allowed.map(member => candidateOf(member, facts.get(member.id)?.[address.ip]))
       return [{
         address, row, ...departure && { departure },
-        candidates: allowed.map(member => candidateOf(member, facts.get(member.id)?.[address.ip])),
+        candidates: avoidOutages(reported, balancers, address.check),
         holderName: holder?.name ?? address.holder,
         isHolderPresent: address.holder === self.id
           ? mayHave(self, address)

@@ -30,7 +30,7 @@ export async function checkConfig (
   const missing = Object.values(REQUIRED).find(path => !existsSync(path))
   if (missing !== undefined) return `${missing} is missing`
   const ports = new Ports(addressOf(config, self.name), false, 'tcp', socketsOf(present, self.name))
-  for (const port of portsOf(config)) {
+  for (const port of [...portsOf(config), ...movedHttpsPort(config, present)]) {
     const opened = await ports.open(port)
     // An address that the node lacks may be a floating one, which only the running role knows.
     if ('reason' in opened && !opened.isAbsent) return opened.reason
@@ -39,6 +39,10 @@ export async function checkConfig (
 }
 
 const portsOf = (config: Config): readonly number[] => [portOf(config), config.grpcPort ?? []].flat()
+
+/** HTTP must start even if the port for HTTPS is taken, so that port is checked only when somebody changes it. */
+const movedHttpsPort = ({ httpsPort }: Config, present: Config | null): readonly number[] =>
+  httpsPort === undefined || present === null || httpsPort === httpsPortOf(present) ? [] : [httpsPort]
 
 /**
  * The listening sockets of this node. New settings are checked outside the role's directory, where its nginx cannot be

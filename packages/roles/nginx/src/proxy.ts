@@ -107,7 +107,7 @@ export class WebProxy {
   #nginxVersion = ''
 
   async reconcile (view: View, context: ProxyContext): Promise<void> {
-    const { config, self, serve } = context
+    const { config, self } = context
     const program = context.process(PROGRAM)
     this.#nginxVersion ||= installedVersion()
     const settings = prepareDirectory(config, self.name, this.#nginxVersion)
@@ -129,17 +129,25 @@ export class WebProxy {
       await this.#renew(context, settings)
     } finally { clearInterval(timer) }
     await this.send(context)
-    const address = singleAddress(addressOf(config, self.name))
-    await serve(config.service, {
-      port: portOf(config), process: PROGRAM, tags: [BALANCER_TAG], yields: true,
-      ...address === null ? {} : { address }
-    })
+    await this.#offer(context)
     this.#bucketProblem = await this.#bucketKeys.send(context, (await program.status()).pid)
     await this.clusters.readSecret(view.routes, context)
     this.#report(context)
     await this.history.begin()
     await this.guard.update(view, context)
     await claimKeys(context)
+  }
+
+  /** Why clients are better off at another balancer; empty if this one serves on all its ports. */
+  get #outage (): string { return this.#check.failure || this.#https.outage }
+
+  /** A balancer with an outage becomes a standby, so it stays in DNS only if all others have one too. */
+  async #offer ({ config, self, serve }: ProxyContext): Promise<void> {
+    const address = singleAddress(addressOf(config, self.name))
+    await serve(config.service, {
+      port: portOf(config), process: PROGRAM, tags: [BALANCER_TAG], yields: true, standby: this.#outage !== '',
+      ...address === null ? {} : { address }
+    })
   }
 
   /** A new nginx begins with saved data, and may have missed an update meanwhile, so everything is sent again. */
@@ -158,6 +166,7 @@ export class WebProxy {
   /** Look after the processes of nginx, and renew the evidence that it answers on its ports. */
   async checkProgram (context: ProxyContext): Promise<void> {
     const program = context.process(PROGRAM)
+    const before = this.#outage
     await this.#check.run(async () => {
       const status = await program.status()
       await this.#upkeep.check(status, context)
@@ -167,6 +176,9 @@ export class WebProxy {
       const hasExited = status.state !== 'ONLINE' && status.lastExit !== ''
       return failure !== '' && hasExited ? `nginx does not run: ${status.lastExit}` : failure
     })
+    if (this.#outage === before || this.#settings === null) return
+    this.#report(context)
+    await this.#offer(context)
   }
 
   async #load (view: View, context: ProxyContext, prepared: Settings): Promise<void> {
@@ -357,7 +369,7 @@ export class WebProxy {
     const served = view.routes.length + view.invalid.length - invalid.length
     publishFacts({ publish }, ROUTES, {
       routes: { served, invalid: invalid.length, format: ROUTE_FORMAT }, certificates: this.#https.facts,
-      ports: portFacts(config)
+      ports: portFacts(config), ...this.#outage !== '' && { outage: this.#outage.slice(0, 200) }
     })
     observe(Object.fromEntries(invalid.slice(0, OBSERVED_MAX).map(({ id, reason }) =>
       [id, { state: 'left out', reason: reason.slice(0, 120) }])))

@@ -28,6 +28,9 @@ export class Https {
   /** What does not work, for `hivemind role show`; empty for nothing. */
   get problem (): string { return this.#listenerProblem || this.#sender.problem }
 
+  /** Why no client gets HTTPS from this node; empty if nginx listens, or needs no HTTPS. */
+  get outage (): string { return this.#listenerProblem }
+
   /** The log index up to which nginx has the certificates. It is published for the role `certificates`. */
   get facts (): { readonly index: number } { return { index: this.#index } }
 

@@ -115,5 +115,7 @@ export type RouteDefinition = DefinitionOf<typeof ROUTE>
 export const ROUTES = defineTopic('routes', z.object({
   routes: z.object({ served: z.int(), invalid: z.int(), format: z.int().optional() }).optional(),
   ports: z.object({ own: z.array(z.int()), permitted: z.array(z.string()) }).optional(),
+  /** Why it does not serve on one of its own ports. */
+  outage: z.string().max(200).optional(),
   certificates: z.object({ index: z.number() })
 }))

@@ -24,7 +24,7 @@ export async function chooseSettings (
 ): Promise<ChosenSettings> {
   const taken = proposed === undefined ? null : commandNameProblem(role)
   if (taken !== null) return { refusal: errorOf('HIVE_ROLE_MANIFEST', taken) }
-  const present = proposed?.present[role.manifest.name] ?? null
+  const present = proposed?.present[role.manifest.name] ?? lastGood?.config ?? null
   const wanted = await checkSettings(role, raw, { self, runsHere: proposed?.runsHere ?? true, present })
   if (wanted.problem === null) {
     return { config: { ...initialSettings(role, wanted.config, proposed), ...wanted.config }, unusable: null }
