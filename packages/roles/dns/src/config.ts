@@ -42,7 +42,7 @@ export const config = z.strictObject({
       'answers come from the address that was asked.'),
   clients: z.array(z.union([z.literal(LOCAL), range])).min(1).max(64).optional().describe(
     'Who may query: addresses, ranges, and local for private addresses, the networks of the node and all nodes of ' +
-      'the cluster. Others get REFUSED. Without it everybody may; a new role that listens on all addresses gets local.'),
+      'the cluster. Others get REFUSED. Without it everybody may; a new role gets local.'),
   ttlSeconds: z.strictObject({
     service: ttl(5, 'services'), node: ttl(30, 'nodes'), negative: ttl(5, 'answers that a name does not exist'),
     record: ttl(300, 'static records without their own')
@@ -68,12 +68,8 @@ export const config = z.strictObject({
 })
 export type Config = z.output<typeof config>
 
-/** A server that listens on all addresses may be reached from the internet, so a new role admits only local clients. */
-export const initialConfig = ({ listen, clients }: Config): Partial<Config> => {
-  const addresses = typeof listen === 'string' ? [listen] : Object.values(listen)
-  const isOpen = clients === undefined && addresses.some(one => isAnyAddress(parseHostPort(one).host))
-  return isOpen ? { clients: [LOCAL] } : {}
-}
+/** Any address may be reached from the internet, if only through NAT, so a new role admits only local clients. */
+export const initialConfig = ({ clients }: Config): Partial<Config> => clients === undefined ? { clients: [LOCAL] } : {}
 
 /** Address on which a node listens; null when the settings have none for it. */
 export function listenAddressOf ({ listen }: Config, node: string): HostPort | null {

@@ -46,10 +46,10 @@ t.test('"local" includes the addresses of all nodes, since name servers check ea
   t.equal(nodeAddressTest(['10.0.0.0/8'], status), undefined)
 })
 
-t.test('a new server on all addresses admits "local", and an existing one still admits everybody', async t => {
+t.test('a new server admits "local", and an existing one still admits everybody', async t => {
   t.same(initialConfig(schema.parse({})), { clients: ['local'] })
   t.same(initialConfig(schema.parse({ listen: { a: '10.0.0.1:53', '*': '[::]:53' } })), { clients: ['local'] })
-  t.same(initialConfig(schema.parse({ listen: '203.0.113.1:53' })), {})
+  t.same(initialConfig(schema.parse({ listen: '203.0.113.1:53' })), { clients: ['local'] })
   t.equal(schema.parse({ listen: '0.0.0.0:53' }).clients, undefined)
 })
 
