@@ -25,13 +25,13 @@ const shown = async (agent: string, name: string): Promise<Role> =>
   (await fleet.agent(agent).client.call('role-show', { params: { name } })).item
 
 /** A role with two holders and this `reconcile`. */
-function versioned (version: string, reconcile: string): string {
+function versioned (version: string, reconcile: string, health = 'null'): string {
   const at = join(room, `versioned-${version}.ts`)
   writeFileSync(at, `import { defineRole } from '@hivemind/role'
   import { z } from 'zod'
   export const role = defineRole({
     name: 'versioned', version: '${version}', holders: 'every', config: z.object({}), select: () => 0,
-    reconcile () { ${reconcile} }
+    reconcile () { ${reconcile} }, health: () => ${health}
   })`)
   return at
 }
@@ -62,6 +62,9 @@ t.test('a leaking role is stopped without harm to its agent; new versions are ro
   t.match(bad.stderr, /versioned 1\.2\.0 failed on [cd], which returned to 1\.1\.0: it exited 3 times/)
   const stopped = await shown('a', 'versioned')
   t.match(stopped, { version: '1.1.0', update: { version: '1.2.0', done: 0, left: 2, turn: null } })
+  expectOk(await fleet.run('a', ['role', 'update', 'versioned', '--abort']))
+  const unhealthy = await fleet.run('a', ['role', 'update', 'versioned', versioned('1.3.0', '', '"it is mute"')])
+  t.match(unhealthy, { code: 10, stderr: /1\.3\.0 failed on [cd], .*it is mute/ })
   expectOk(await fleet.run('a', ['role', 'update', 'versioned', '--abort']))
   for (const name of ['c', 'd'])
     await until(`${name} to be healthy again`, async () => (await shown(name, 'versioned')).here?.state === 'ready')

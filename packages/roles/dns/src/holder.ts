@@ -14,8 +14,6 @@ export class ServerHolder {
   #server: NameServer | null = null
   /** Why the server could not start; empty before the first attempt, and after a successful one. */
   #failure = ''
-  /** The signal of the grant under which the server runs. */
-  #grant: AbortSignal | null = null
   readonly #check = new SelfCheck()
 
   get isServing (): boolean { return this.#server !== null }
@@ -47,10 +45,7 @@ export class ServerHolder {
 
   async reconcile (directory: Directory, context: Context<Config>): Promise<void> {
     const { config, signal } = context
-    if (this.#server?.directory === directory) {
-      this.#holdUnder(signal)
-      return this.#server.reconcile(context)
-    }
+    if (this.#server?.directory === directory) return this.#server.update()
     this.#close()
     const opened = await NameServer.open(config, directory, context).catch((error: Error) => {
       const [owner] = error.message.includes('EADDRINUSE')
@@ -61,18 +56,7 @@ export class ServerHolder {
     this.#failure = ''
     if (signal.aborted) return opened.close()
     this.#server = opened
-    this.#holdUnder(signal)
-  }
-
-  /**
-   * The end of a rolling update gives all holders a new fence at once, which aborts their signals. `reconcile` follows
-   * in the same turn of the event loop, so the server closes only if no new grant has taken it over by the next turn.
-   */
-  #holdUnder (grant: AbortSignal): void {
-    if (grant === this.#grant) return
-    this.#grant = grant
-    const closeIfLost = (): void => { if (grant === this.#grant) this.#close() }
-    grant.addEventListener('abort', () => setImmediate(closeIfLost), { once: true })
+    signal.addEventListener('abort', () => this.#close(), { once: true })
   }
 
   #close (): void {

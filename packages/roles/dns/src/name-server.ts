@@ -35,7 +35,7 @@ export class NameServer {
   readonly directory: Directory
   readonly status = new StatusTable()
   readonly main: Name
-  #context: RoleContext
+  readonly #context: RoleContext
   /** Null once the server knows the services. */
   #loading: Loading | null
   readonly #key: Key | null
@@ -134,12 +134,6 @@ export class NameServer {
   get updateStatus (): DynamicUpdateStatus | null { return this.#updateClient?.status ?? null }
   /** Number of threads that receive datagrams in batches; 0 when this thread receives them one at a time. */
   get workers (): number { return this.#listener?.counts.length ?? 0 }
-
-  /** @param context - replaces the earlier one, which can publish nothing after a change of the fence */
-  reconcile (context: RoleContext): void {
-    this.#context = context
-    this.update()
-  }
 
   /** Bring the zones up to date. @param forceNewSerials - also for zones that did not change */
   update (forceNewSerials = false): void {

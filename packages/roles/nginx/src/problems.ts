@@ -77,6 +77,7 @@ export const proxyProblems = (
   ...routes.flatMap(route => routeProblem(route) ?? []),
   ...invalid.map(({ name, match, reason }): Problem => ({
     type: 'route-refused', object: `route/${name}`, severity: 'critical', cause: `the route is left out: ${reason}`,
+    followsSettings: true,
     remedy: isStream({ host: match })
       ? `Remove the cause, or the route, and add one on another port: hivemind route remove ${name}`
       : `Remove it, or correct it: hivemind route change ${name} OPTIONS`

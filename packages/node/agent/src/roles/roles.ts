@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
-import { type Control, fenceOf, type Role, roleAt, runsOn } from '@hivemind/control'
+import { type Control, fenceOf, type Role, runsOn } from '@hivemind/control'
 import {
   bootMs, CHECK_REQUEST, type HeldRoleProgress, type ReleaseReason, type ResourceRow, roleErrorOf
 } from '@hivemind/role/protocol'
@@ -116,11 +116,11 @@ export class Roles {
     this.#leases.update()
     this.code.reconcile()
     for (const enabled of control.roles.values()) {
-      const role = roleAt(enabled, this.#node.self.id)
+      const supervisor = this.#supervisors.get(enabled.id)
+      const role = this.#rollingUpdate.versionToRun(enabled, supervisor)
       const fence = fenceOf(control, role.id, this.#node.self.id)
       if (fence === null) continue
       const desired = { role, fence, leaseMs: this.#leases.untilMs(role), degraded, control }
-      const supervisor = this.#supervisors.get(role.id)
       if (supervisor?.isAsleep === false && needsLease(role) && desired.leaseMs > bootMs())
         this.#held.record(role.id, fence, supervisor.pid)
       if (this.#secrets.takeChanged(role.id)) supervisor?.again()

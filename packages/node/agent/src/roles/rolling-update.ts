@@ -1,15 +1,17 @@
 /**
- * This node's part in a rolling update. On its turn it reports to the log whether the new version is ready, and whether
- * the balancers admit the role's service instances. The next turn follows from the applied state, so there is nothing
- * to resume when the leader or a node fails.
+ * This node's part in a rolling update. On its turn it reports to the log whether the new version is ready, is no worse
+ * than the old one, and has its service instances admitted by the balancers. The next turn follows from the applied
+ * state, so there is nothing to resume when the leader or a node fails.
  *
  * Without a balancer or a test, admission does not delay the update. An instance that answers 503 or refuses
  * connections counts as still starting, and gets requests meanwhile if it has kept its address. An instance that a
  * balancer ejected during its restart delays the update by up to 35 seconds.
  */
 import { LIMITS, type NodeId } from '@hivemind/base'
-import { type Control, type EntryBodies, holdersOf, type Role } from '@hivemind/control'
-import { ADMISSION, type Admission, type AdmissionInput, oneLine } from '@hivemind/role/protocol'
+import { type Control, type EntryBodies, holdersOf, type Role, roleAt } from '@hivemind/control'
+import {
+  ADMISSION, type Admission, type AdmissionInput, FOR_UPDATE, LIST_PROBLEMS, oneLine, parseProblems
+} from '@hivemind/role/protocol'
 import { draftOf } from '../calls/drafts.ts'
 import { lacksAdmission } from '../compat.ts'
 import { RunningTime } from '../os/time.ts'
@@ -17,17 +19,21 @@ import type { LocalRoleStatus } from './process/local-status.ts'
 import type { NodeServices } from './process/node-services.ts'
 import type { AnswerPart, RoleAsk } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
+import type { ReportingRole } from './role-reports.ts'
+import { type AskProblems, RegressionCheck } from './supervision/regression-check.ts'
 
 type RollingUpdateOptions = AdmissionOptions & Pick<NodeServices, 'self' | 'request'>
 
 /** The local process of a role, and the revision that it runs. */
-export interface SupervisedRole { readonly revision: number, localStatus (): LocalRoleStatus }
+export interface SupervisedRole extends Pick<ReportingRole, 'localStatus' | 'ask'> { readonly revision: number }
 
 /** This node's turn in the update of a role to a revision. */
 interface Turn {
   readonly role: string
   readonly revision: number
   readonly beganMs: number
+  /** The comparison with the old version; null if that did not work here, and absent until that is known. */
+  regression?: RegressionCheck | null
   /** The admission check, which begins when the new version is ready. */
   trial?: AdmissionTrial
 }
@@ -37,6 +43,9 @@ const READY_MS_MAX = 60_000
 /** A new version that exits this often in a row has failed. */
 const CRASHES_MAX = 3
 const REPORT_MS = 10_000
+/** After a failed attempt, the old version may still be starting. It gets this long, so that it can be compared. */
+const RETURN_MS_MAX = 10_000
+const PROBLEMS_MS = 3_000
 
 export class RollingUpdate {
   readonly #options: RollingUpdateOptions
@@ -51,16 +60,35 @@ export class RollingUpdate {
     this.#time = new RunningTime(reconcilesEveryMs)
   }
 
+  /** The version that this node should run now. On its turn, the old one stays until it has told its problems. */
+  versionToRun (role: Role, supervised: SupervisedRole | undefined): Role {
+    const { id, update } = role
+    const next = roleAt(role, this.#options.self.id)
+    if (update?.turn !== this.#options.self.id) return next
+    const turn = this.#turnOf(id, update.revision)
+    if (turn.regression === undefined && supervised !== undefined) {
+      const status = supervised.localStatus()
+      if (isStarting(status) && this.#time.ms - turn.beganMs < RETURN_MS_MAX) return role
+      if (status.state === 'ready') turn.regression = new RegressionCheck(problemsOf(supervised))
+    }
+    turn.regression ??= null
+    return turn.regression?.needsOldVersion === true ? role : next
+  }
+
+  #turnOf (role: string, revision: number): Turn {
+    const turn = this.#turns.get(keyOf(role, revision)) ?? { role, revision, beganMs: this.#time.ms }
+    this.#turns.set(keyOf(role, revision), turn)
+    return turn
+  }
+
   /** Report what is known by now. A report that found no leader is repeated by a later call. */
   reconcile (roles: Iterable<Role>, supervised: (role: string) => SupervisedRole | undefined): void {
     const turns = new Set<string>()
-    const now = this.#time.ms
     for (const { id, update } of roles) {
       if (update?.turn !== this.#options.self.id) continue
-      const key = `${id}@${update.revision}`
-      const turn = this.#turns.get(key) ?? { role: id, revision: update.revision, beganMs: now }
+      const key = keyOf(id, update.revision)
+      const turn = this.#turnOf(id, update.revision)
       turns.add(key)
-      this.#turns.set(key, turn)
       const problem = this.#problemOf(turn, supervised(id))
       if (problem !== null && !this.#reporting.has(key)) void this.#report(key, turn, problem)
     }
@@ -73,8 +101,12 @@ export class RollingUpdate {
     const status = role?.revision === turn.revision ? role.localStatus() : null
     if (status?.state === 'ready' && status.problem === '') {
       turn.trial ??= new AdmissionTrial(async waitedMs => await askAdmission(this.#options, turn.role, waitedMs), now)
-      return turn.trial.problem(now)
+      const verdicts = [turn.regression ? turn.regression.problem(now) : '', turn.trial.problem(now)]
+      return verdicts.find(Boolean) ?? (verdicts.includes(null) ? null : '')
     }
+    // A failure of the health check makes a role that was ready fail, and need not wait for the time limit.
+    const worse = status?.state === 'failing' && turn.trial !== undefined ? turn.regression?.problem(now) : null
+    if (worse) return worse
     // A ready role has a problem if it cannot use the new settings.
     if (status?.state === 'ready') return status.problem
     if (status?.state === 'refused') return status.problem
@@ -93,6 +125,14 @@ export class RollingUpdate {
     this.#reporting.delete(key) // The answer does not matter: the applied state shows whether the report arrived.
   }
 }
+
+const keyOf = (role: string, revision: number): string => `${role}@${revision}`
+
+const isStarting = ({ state, problem, crashes }: LocalRoleStatus): boolean =>
+  state !== 'ready' && problem === '' && crashes === 0
+
+const problemsOf = (role: SupervisedRole): AskProblems => async () =>
+  await role.ask(LIST_PROBLEMS, FOR_UPDATE, true, PROBLEMS_MS).then(parseProblems).catch(() => null)
 
 /** Cut at a whole character. */
 const truncate = (text: string): string =>

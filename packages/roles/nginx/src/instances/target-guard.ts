@@ -71,7 +71,7 @@ export class TargetGuard {
     const remedy = `If that is intended, an admin ${supportsAdminTargets(rule) ? '' : 'finishes the upgrade, and '}` +
       `adds ${permitFor(endpoint)} to the setting "tcpPermitted" of the role nginx` +
       (isStream(route) ? '.' : `, or names the target again: hivemind route change ${route.name} ${option}`)
-    const about = { remedy, adminOnly: true } as const
+    const about = { remedy, adminOnly: true, followsSettings: true } as const
     return isServed
       ? { ...about, type: 'target-unconfirmed', severity: 'info', cause: `no admin has confirmed ${text}, and ${why}` }
       : { ...about, type: 'target-refused', severity: 'critical', cause: `${text} is closed, since ${why}` }

@@ -68,7 +68,7 @@ export function proxyProblems ({
   }
   if (lacksTargets) {
     problems.push({
-      type: 'no-targets', object: 'role/ssh-proxy', severity: 'critical',
+      type: 'no-targets', object: 'role/ssh-proxy', severity: 'critical', followsSettings: true,
       cause: 'the proxies have users and no targets, so nobody can connect to anything',
       remedy: 'Name some (hivemind role update ssh-proxy --set targets=HOST:PORT), or if role enable has reset them: ' +
         'hivemind role update ssh-proxy --rollback'

@@ -28,8 +28,11 @@ export async function followUpdate (context: Context, name: string, waitMs: numb
       const { member, problem } = role.update.failed
       const { version, update } = role
       progress.failed(`${name} ${update.version} failed on ${member}, which returned to ${version}: ${problem}`)
+      if (update.done > 0)
+        progress.hint(`${update.done} of its nodes keep the update. To go back: hivemind role update ${name} --abort`)
       progress.hint(stoppedUpdateAdvice(name, member))
-      if (role.source.type !== 'archive') progress.hint(codeNote(role))
+      if (role.source.type !== 'archive' && shippedRoleOf(name, role.source) === undefined)
+        progress.hint(codeNote(role))
       return EXIT.partial
     }
     const now = progressText(role)

@@ -20,8 +20,8 @@ export interface Context<Config, View = unknown> extends SecretReader, SecretWri
   /** The newest view. It contains what the role has written. */
   readonly view: View
   /**
-   * The view that `reconcile` succeeded with last, to find what has changed since; null at the first time under a
-   * fence, when everything must be compared with the outside world.
+   * The view that `reconcile` succeeded with last, to find what has changed since; null when the node has just got
+   * the role, and everything must be compared with the outside world.
    */
   readonly before: View | null
   /** Whether there is a newer view than the one that this call began with. `reconcile` will be called with it. */

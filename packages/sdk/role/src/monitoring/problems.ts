@@ -31,6 +31,8 @@ export interface Problem {
   readonly dependsOn?: readonly string[] | undefined
   /** It is about security or backups, so only an admin may mute it. */
   readonly adminOnly?: boolean | undefined
+  /** Settings may cause it on purpose, as when they withdraw a permission, so it stops no update of the role. */
+  readonly followsSettings?: boolean | undefined
 }
 
 /** Longer texts are cut. */

@@ -27,6 +27,8 @@ export const LIST_COMMANDS = '.commands'
 /** Requests for its problems and its metrics. The answer is null while it has no view. */
 export const LIST_PROBLEMS = '.problems'
 export const LIST_METRICS = '.metrics'
+/** With this input, `LIST_PROBLEMS` returns the problems by which an update is judged. */
+export const FOR_UPDATE = 'update'
 /** Request whether the role may sleep (definition/hooks.ts). The answer is its consent, or null. */
 export const OFFER_SLEEP = '.offer-sleep'
 export const sleepConsent = z.object({

@@ -8,7 +8,7 @@ import { EXIT } from '@hivemind/base'
 import { limitLosses } from '../definition/losses.ts'
 import { roleError } from '../errors.ts'
 import {
-  CHECK_RESOURCE, checkedResource, END_STREAM, type FromAgent, type FromRole, LIST_COMMANDS, LIST_METRICS,
+  CHECK_RESOURCE, checkedResource, END_STREAM, FOR_UPDATE, type FromAgent, type FromRole, LIST_COMMANDS, LIST_METRICS,
   LIST_PROBLEMS, NEXT_VALUES, OFFER_SLEEP, ROLE_LINE_MAX
 } from '../protocol/messages.ts'
 import { VIEW_PROGRESS } from '../protocol/progress.ts'
@@ -60,7 +60,7 @@ export class AskServer {
       case NEXT_VALUES: return await this.#streams.nextValues(input as number)
       case END_STREAM: return this.#streams.end(input as number)
       case LIST_COMMANDS: return this.#runner.commands
-      case LIST_PROBLEMS: return await this.#runner.problems()
+      case LIST_PROBLEMS: return await (input === FOR_UPDATE ? this.#runner.faults() : this.#runner.problems())
       case LIST_METRICS: return await this.#runner.metrics()
       case VIEW_PROGRESS: return this.#runner.progress()
       case OFFER_SLEEP: return await this.#runner.consentToSleep()

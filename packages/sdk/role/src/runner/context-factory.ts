@@ -24,6 +24,8 @@ const CONFIRM_MS_MAX = 1_500
 /** What the runner provides for one call of the role's code. */
 export interface Call {
   readonly input: RunnerInput
+  /** The fence under which the call writes now. */
+  readonly fence: () => number
   readonly signal: AbortSignal
   readonly views: Pick<Context<unknown>, 'view' | 'before' | 'stale'>
   readonly again: (atMs: number) => void
@@ -34,12 +36,13 @@ export interface Call {
 }
 
 export function makeContext (role: Role, host: RunnerHost, call: Call): Context<unknown> {
-  const { input: { fence, index, degraded }, signal, views, again, cause = '', progress = () => {} } = call
+  const { input: { index, degraded }, fence, signal, views, again, cause = '', progress = () => {} } = call
   const { self, cluster, config, lease, emit } = host
-  const propose = makePropose((fact, cause, reason) => host.propose(fact, fence, cause, { reason }), signal, cause)
-  const request = async (name: string, input: unknown): Promise<unknown> => await host.request(name, input, fence)
+  const propose = makePropose((fact, cause, reason) => host.propose(fact, fence(), cause, { reason }), signal, cause)
+  const request = async (name: string, input: unknown): Promise<unknown> => await host.request(name, input, fence())
   const context: Context<unknown> = {
-    self, cluster, config, fence, index, degraded, signal, propose, progress,
+    self, cluster, config, index, degraded, signal, propose, progress,
+    get fence () { return fence() },
     proposeAll: makeProposeAll(request, signal, cause),
     refresh: makeRefresh(request, signal), silentMs: makeSilence(request, signal),
     ...makeSecretReader(role.manifest, request), ...makeSecretWriter(role.manifest, signal, request),
@@ -82,8 +85,8 @@ async function confirmLease (lease: RunnerHost['lease'], ms: number, signal: Abo
 
 /** After a role was revoked nothing is published: its facts were withdrawn already. */
 function makePublishing (
-  { manifest: { publishes, feedKiB, observes, name } }: Role, { publish, observe, request }: RunnerHost, fence: number,
-  signal: AbortSignal
+  { manifest: { publishes, feedKiB, observes, name } }: Role, { publish, observe, request }: RunnerHost,
+  fence: Call['fence'], signal: AbortSignal
 ): Pick<Context<unknown>, 'publish' | 'observe' | 'serve'> {
   const check = (problem: string | null): void => {
     if (problem !== null) throw new HivemindError(errorOf('HIVE_ROLE_FACTS', problem))
@@ -105,7 +108,7 @@ function makePublishing (
       signal.throwIfAborted()
       const { data, error } = serveRequest.safeParse({ service, instance })
       check(topicProblem(SERVICES) ?? (error === undefined ? null : `service ${service}: ${describeIssue(error)}`))
-      await request('serve', data, fence)
+      await request('serve', data, fence())
     }
   }
 }

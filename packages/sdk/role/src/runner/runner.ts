@@ -92,12 +92,19 @@ export class Runner {
 
   get activity (): Activity { return this.#activity.present }
 
+  /**
+   * All holders of a role for every node get a new fence at once when its update ends. Nobody has taken their place, so
+   * their work goes on, and writes under the new fence.
+   */
+  get #outlastsFences (): boolean { return this.#role.manifest.holders === 'every' }
+
   /** Take changes of the state, on which `update` then works. */
   apply (changes: StateChanges): void { this.#tracker.apply(changes) }
 
   /** Work on the present state. The first call grants the role. */
   update (input: RunnerInput): void {
-    const isGranted = input.fence !== this.#input?.fence
+    const hasNewFence = input.fence !== this.#input?.fence
+    const isGranted = hasNewFence && (this.#input === null || !this.#outlastsFences)
     if (isGranted && this.#input !== null) this.#abort()
     this.#input = input
     if (isGranted) this.#startingUntil = performance.now() + STARTING_MS
@@ -105,7 +112,7 @@ export class Runner {
     if (isGranted) this.#timetable.start(this.#timedContexts(input, signal), signal)
     try {
       const value = this.#tracker.view({ self: this.#host.self, degraded: input.degraded })
-      if (this.#view === null || this.#view.value !== value) this.#setView(value)
+      if (this.#view === null || this.#view.value !== value || hasNewFence) this.#setView(value)
       this.#lacksView = false
     } catch (error) {
       this.#lacksView = true
@@ -316,6 +323,16 @@ export class Runner {
     return await this.#collect(async context => readProblems(name, await problems?.(context) ?? []))
   }
 
+  /** The problems by which an update is judged: all but the intended ones, and a failure of the health check. */
+  async faults (): Promise<readonly CheckedProblem[] | null> {
+    const { problems, health, manifest: { name } } = this.#role
+    return await this.#collect(async context => {
+      const [found = [], cause] = await Promise.all([problems?.(context), health?.(context).catch(locatedMessage)])
+      const failure = { type: 'role-failing', object: `role/${name}`, severity: 'critical', cause, remedy: 'None.' }
+      return readProblems(name, [...cause ? [failure] : [], ...found.filter(one => one.followsSettings !== true)])
+    })
+  }
+
   /** As `problems`. */
   async metrics (): Promise<RoleMetrics | null> {
     return await this.#collect(async context => readMetrics(await this.#role.metrics?.(context) ?? []))
@@ -362,6 +379,7 @@ export class Runner {
     const before = (): View | null => this.#before
     return makeContext(this.#role, host, {
       ...call, input, signal, again: atMs => this.#alarm.set(atMs),
+      fence: () => (this.#outlastsFences && !signal.aborted ? this.#input ?? input : input).fence,
       views: {
         get view () { return newest()?.value },
         get before () { return before()?.value ?? null },

@@ -98,3 +98,19 @@ t.test('an invalid manifest is reported with its field', async t => {
     t.throws(() => greeter(over as never), { code: 'HIVE_ROLE_MANIFEST' }, JSON.stringify(over))
   }
 })
+
+for (const [holders, goesOn] of [['every', true], ['one', false]] as const) {
+  t.test(`the work of a role for ${holders} node ${goesOn ? 'goes on' : 'ends'} under a new fence`, async t => {
+    let greet: (() => Promise<unknown>) | undefined
+    const cluster = harness(greeter({
+      holders,
+      reconcile (_names, { propose }) {
+        greet ??= async () => await propose({ type: 'event-appended', body: { event: 'greeted', payload: 'late' } })
+      }
+    }))
+    await cluster.grant().settled()
+    await cluster.grant().settled()
+    t.same([await greet?.().then(() => true, () => false), cluster.reconciled], [goesOn, 2])
+    await cluster.stop()
+  })
+}
