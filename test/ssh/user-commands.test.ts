@@ -64,6 +64,18 @@ t.test('commands for users', { skip }, async t => {
     t.match((await fleet.run('a', ['user', 'import', file])).stderr, /Split it/)
   })
 
+  await t.test('a dry run says whose sessions new targets end', async t => {
+    const { stderr } = await fleet.run('a', ['role', 'update', 'ssh-proxy', '--set', 'targets=www:80', '--dry-run'])
+    t.match(stderr, 'warning: this ends all ssh-proxy sessions of bob, who can no longer reach 127.0.0.1:1')
+  })
+
+  await t.test('a file says that it enables a disabled user', async t => {
+    const file = join(fleet.directory, 'hivemind.yaml')
+    writeFileSync(file, await hivemind('export'))
+    await hivemind('user', 'disable', 'bob')
+    t.match(await fleet.run('a', ['apply', '-f', file]), { code: 0, stderr: 'this enables the disabled user bob' })
+  })
+
   await t.test('a reset that leaves users without targets is a problem, and can be undone', async t => {
     const { port, address } = settings
     await hivemind('role', 'enable', 'ssh-proxy', '--on', 'b', '--config', JSON.stringify({ port, address }))

@@ -13,6 +13,7 @@ import { Directory } from './directory.ts'
 import { ServerHolder } from './holder.ts'
 import { SERVERS } from './view.ts'
 import { GUEST_RESOURCES } from './zone/guests.ts'
+import { lossesOf } from './zone/losses.ts'
 
 const SAMPLES: readonly Sample[] = [
   { config: { listen: '127.0.0.1:0', workers: 0 }, state: {} },
@@ -51,6 +52,7 @@ export const role = defineRole({
   track: config => new Directory(config),
   checkResource: (row, { directory }) =>
     row.kind === DNS_RECORD.name ? directory.problemOf(row, holder.isServing) : null,
+  losses: (change, _view, config) => lossesOf(change, config),
   reconcile: async ({ directory }, context) => await holder.reconcile(directory, context),
   ready: () => holder.isReady,
   every: { probe: { ms: SelfCheck.EVERY_MS, run: async context => await holder.probe(context) } },

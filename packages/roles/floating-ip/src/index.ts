@@ -37,6 +37,9 @@ export const role = defineRole({
   config,
   select: selectView,
   checkResource: writeProblem,
+  losses: (change, { addresses }) => addresses
+    .filter(({ holderName }) => change.type === 'stop' && change.withAgent && holderName === change.node)
+    .map(({ address, holderName }) => `takes the address ${address.ip} from ${holderName}, and ends its connections`),
   reconcile: async (_view, context) => await keeper.run(context),
   every: {
     renewal: { ms: 100, run: async context => await keeper.run(context) },

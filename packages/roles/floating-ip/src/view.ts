@@ -1,9 +1,9 @@
 /** What the role reads from the state of the cluster: addresses, and the nodes that may have them. Pure. */
 import { hash } from 'node:crypto'
-import { ANYBODY, isLeaving, isUnreached, MACHINE, pickFields, readRows } from '@hivemind/contracts'
+import { ANYBODY, isLeaving, isUnreached, MACHINE, pickFields, ROUTES, readFacts, readRows } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow, RoleState } from '@hivemind/role'
+import { parseProbe } from '@hivemind/system'
 import { ADDRESSES, type Address, readAddress } from './address.ts'
-import { avoidOutages, balancersIn } from './balancers.ts'
 
 /** Topic on which each node publishes whether it is ready for each IP address. */
 export const READINESS = 'addresses'
@@ -85,6 +85,36 @@ function candidateOf ({ id, name, isDraining }: MemberRow, fact: unknown): Candi
   const { ready, problem, refusal } = (fact ?? { ready: false, problem: 'it has not reported yet' }) as Readiness
   const node = { id, name, ...typeof refusal === 'string' ? { refusal } : {} }
   return isDraining === true ? { ...node, ready: false, problem: 'it is drained' } : { ...node, ready, problem }
+}
+
+interface Balancer { readonly outage: string, readonly ports: readonly number[] }
+
+/** By the id of their node. */
+const balancersIn = (feeds: RoleState['feeds']): ReadonlyMap<string, Balancer> =>
+  new Map([...readFacts(ROUTES, feeds)].map(([node, { facts: { outage = '', ports } }]) =>
+    [node, { outage, ports: ports?.own ?? [] }]))
+
+/**
+ * Keep an address away from a balancer that reports an outage, as long as another one serves.
+ *
+ * @param check - that of the address. One on a port that is not the balancer's shows that it serves something else.
+ */
+function avoidOutages (
+  candidates: readonly Candidate[], balancers: ReadonlyMap<string, Balancer>, check: string
+): readonly Candidate[] {
+  if (!candidates.some(({ id, ready }) => ready && balancers.get(id)?.outage === '')) return candidates
+  return candidates.map(node => {
+    const { outage = '', ports = [] } = balancers.get(node.id) ?? {}
+    const isAffected = node.ready && outage !== '' && (check === '' || ports.includes(portOf(check)))
+    return isAffected ? { ...node, ready: false, problem: `its balancer fails: ${outage}` } : node
+  })
+}
+
+function portOf (check: string): number {
+  const probe = parseProbe(check)
+  if (probe.type === 'tcp') return probe.port
+  const { port, protocol } = new URL(check)
+  return Number(port) || (protocol === 'https:' ? 443 : 80)
 }
 
 /**

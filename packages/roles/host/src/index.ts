@@ -23,6 +23,9 @@ export const role = defineRole({
   publishes: [SERVICES],
   config: z.strictObject({}),
   select: ({ self }) => self.id,
+  losses: change => change.type === 'stop' && change.withAgent
+    ? holder.services.map(({ service }) => `stops offering the service ${service.name} of ${change.node} in DNS`)
+    : [],
   reconcile: async (_id, context) => await holder.start(context),
   problems: async ({ addresses, self }) =>
     serviceProblems(await loopback.examine(holder.services, await addresses()), self.name),

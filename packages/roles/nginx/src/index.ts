@@ -32,6 +32,7 @@ import { checkConfig, rolePorts, systemPackages } from './config-check.ts'
 import { purgeTopics } from './control/cache-purge.ts'
 import { askGeneration } from './control/client.ts'
 import { ADMITTED, reportAdmitted } from './control/shared-limits.ts'
+import { lostBySettings } from './listeners/settings-losses.ts'
 import { cleanUp, renameLargeLog } from './nginx/directory.ts'
 import { PROGRAM, WebProxy } from './proxy.ts'
 import { Reservations, reservationTopics } from './replay/reservation.ts'
@@ -89,6 +90,7 @@ export const role = defineRole({
   ports: rolePorts,
   select: selectView,
   checkResource: (row, view, config, write) => checkResource(row, view, config, write, proxy.guard),
+  losses: (change, view, config) => change.type === 'settings' ? [...lostBySettings(config, change.config, view)] : [],
   processes: {
     [PROGRAM]: {
       lifetime: 'role',

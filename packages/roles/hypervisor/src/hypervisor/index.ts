@@ -32,6 +32,7 @@ import { discardAsk, snapshotAsks } from './commands/disks.ts'
 import { attachAsks, execAsks } from './commands/exec.ts'
 import { forwardAsk } from './commands/forward.ts'
 import { imageAsks, imageCommands, uploadPartAsk } from './commands/images.ts'
+import { interruptionsOf } from './commands/interruptions.ts'
 import { logAsks, usageAsk } from './commands/monitoring.ts'
 import { confirmAsk, volumeCommands } from './commands/volumes.ts'
 import { config } from './config.ts'
@@ -89,6 +90,7 @@ export const role = defineRole({
     { port, from: 'nodes', onDemand: true }, { port: WIREGUARD_PORT, protocol: 'udp', from: 'nodes', onDemand: true }
   ],
   track: trackView,
+  losses: (change, view, config) => [...interruptionsOf(change, view, config)],
   reconcile: async (view, context) => await hypervisor.reconcile(view, context),
   async release (reason, context, { isNodeRemoved }) {
     if (reason === 'removed') await hypervisor.leave(context, isNodeRemoved)

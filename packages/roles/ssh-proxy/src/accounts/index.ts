@@ -14,6 +14,7 @@ import { WITHDRAWN } from '../shared/withdrawals.ts'
 import { userAsks, userCommands } from './commands/users.ts'
 import { config } from './config.ts'
 import { checkAll, checkChanged, checkReported, compactUsage, saveUsage } from './enforcement.ts'
+import { lossesOf } from './losses.ts'
 import { userMetrics } from './metrics.ts'
 import { usageProblems } from './problems.ts'
 import { USAGE_KIND } from './usage-log.ts'
@@ -34,6 +35,7 @@ export const role = defineRole({
   kinds: { ...logSchemas(USER), [USAGE_KIND]: { type: 'object' } },
   config,
   track: trackAccounts,
+  losses: change => lossesOf(change, steadyNow()),
   reconcile: checkChanged,
   every: {
     reported: { ms: 200, run: checkReported },

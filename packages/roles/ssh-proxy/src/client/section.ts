@@ -9,6 +9,7 @@ import {
   type Spec, shippedRows, sourceTags
 } from '@hivemind/command/configuration'
 import { USER, USER_BATCH_MAX, type UserBatchAnswer, userSettings } from '@hivemind/contracts'
+import { lostByUser } from '../accounts/losses.ts'
 
 const ROLE = 'accounts'
 const FIELDS = Object.keys(userSettings.shape)
@@ -52,6 +53,9 @@ function * batchesOf (changes: readonly Change[]): Generator<readonly Change[]> 
   }
 }
 
+const lossesOf = ({ key, present, wanted }: Change): readonly string[] =>
+  [...lostByUser(key, present?.spec, wanted?.spec, Date.now())]
+
 /** Send one batch, and report its outcomes. @returns whether the next batch should be sent */
 async function send (batch: readonly Change[], session: Session, report: Report): Promise<boolean> {
   const users = batch.map(({ key, wanted, present }) =>
@@ -63,7 +67,8 @@ async function send (batch: readonly Change[], session: Session, report: Report)
     for (const change of batch) {
       const problem = problems.get(change.key)
       if (problem !== undefined) report(change, { error: new HivemindError(errorOf('HIVE_CLI_USAGE', problem)) })
-      else if (isWritten || session.isDryRun) report(change, {})
+      else if (session.isDryRun) report(change, { losses: lossesOf(change) })
+      else if (isWritten) report(change, {})
     }
     return session.isDryRun || refused.length === 0
   } catch (error) {

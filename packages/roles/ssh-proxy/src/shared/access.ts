@@ -133,7 +133,7 @@ export function claimKeys (user: User, owners: Map<string, string>): ReadKeys {
   }
 }
 
-const targetsOf = ({ groups }: User, { targets, groups: byGroup }: TargetSettings): string[] =>
+export const targetsOf = ({ groups }: User, { targets, groups: byGroup }: TargetSettings): string[] =>
   [...new Set([...targets, ...groups.flatMap(group => Object.hasOwn(byGroup, group) ? byGroup[group] ?? [] : [])])]
 
 function refusalOf (

@@ -16,6 +16,7 @@ import { reportAsks, reportCommands } from './commands.ts'
 import { addressOf, config } from './config.ts'
 import { checkConfig, systemPackages } from './config-check.ts'
 import { expireForwards } from './gate/logs.ts'
+import { lostBySettings } from './losses.ts'
 import { SshProxy } from './proxy.ts'
 import { NODE_OPTIONS, scriptPath } from './scripts.ts'
 import { readState } from './sessions.ts'
@@ -51,6 +52,7 @@ export const role = defineRole({
   track: trackView,
   checkResource: (row, { users, capabilities }) => row.kind !== USER.name ? null
     : userProblem(userOf(row), users) ?? upgradeProblem([userOf(row)], capabilities()),
+  losses: (change, view, config) => change.type === 'settings' ? [...lostBySettings(config, change.config, view)] : [],
   processes: {
     [PROGRAM]: {
       lifetime: 'role',

@@ -28,7 +28,8 @@ export const accounts: ShippedRole = {
     {"name":"user-disable","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"user-key","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"user-group","reads":false,"permission":{"needs":"operator","ownNode":true}},
-    {"name":"user-remove","reads":false,"permission":{"needs":"operator","ownNode":true}}
+    {"name":"user-remove","reads":false,"permission":{"needs":"operator","ownNode":true}},
+    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [

@@ -14,7 +14,7 @@ export const dns: ShippedRole = {
     {"name":"zones","type":"list of text","about":"More zones, which have static records only.","required":false,"default":"[]"},
     {"name":"reverse","type":"list of text","about":"Zones under in-addr.arpa and ip6.arpa, with PTR records for the addresses of all nodes.","required":false,"default":"[]"},
     {"name":"listen","type":"text or object","about":"Address for UDP and TCP; or one for each node by name, with * for the others. On 0.0.0.0 and [::], answers come from the address that was asked.","required":false,"default":"\"0.0.0.0:7453\""},
-    {"name":"clients","type":"list of \"local\" or text","about":"Who may query: addresses, ranges, and local for private addresses, the networks of the node and all nodes of the cluster. Others get REFUSED. Without it everybody may; a new role that listens on all addresses gets local.","required":false},
+    {"name":"clients","type":"list of \"local\" or text","about":"Who may query: addresses, ranges, and local for private addresses, the networks of the node and all nodes of the cluster. Others get REFUSED. Without it everybody may; a new role gets local.","required":false},
     {"name":"ttlSeconds","type":"object","about":"How long clients may keep answers. With short times, resolvers forget a failed node quickly.","required":false,"default":"{}"},
     {"name":"ttlSeconds.service","type":"whole number, 0 to 86400","about":"Of services.","required":false,"default":"5"},
     {"name":"ttlSeconds.node","type":"whole number, 0 to 86400","about":"Of nodes.","required":false,"default":"30"},
@@ -40,7 +40,8 @@ export const dns: ShippedRole = {
     {"name":"query","reads":true,"permission":{"needs":"viewer"}},
     {"name":"check","reads":true,"permission":{"needs":"viewer"}},
     {"name":"export","reads":true,"permission":{"needs":"viewer"}},
-    {"name":"resync","reads":false,"permission":{"needs":"operator","ownNode":true}}
+    {"name":"resync","reads":false,"permission":{"needs":"operator","ownNode":true}},
+    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [],

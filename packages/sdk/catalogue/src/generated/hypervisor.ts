@@ -51,7 +51,8 @@ export const hypervisor: ShippedRole = {
     {"name":"image-upload","reads":false,"permission":{"needs":"operator","ownNode":true,"stricter":{"needs":"admin","about":"with a disk or a kernel"},"scoped":{}}},
     {"name":"image-pull","reads":false,"permission":{"needs":"operator","ownNode":true,"scoped":{}}},
     {"name":"upload-part","reads":false,"permission":{"needs":"operator","ownNode":true,"scoped":{}}},
-    {"name":"usage","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"usage","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
   ],
   actions: [
     {"name":"export","needs":"operator"}

@@ -50,7 +50,8 @@ export const nginx: ShippedRole = {
     {"name":"route-record","reads":false,"permission":{"needs":"operator","stricter":{"needs":"admin","about":"with credentials"}}},
     {"name":"route-replay","reads":false,"permission":{"needs":"operator"}},
     {"name":"route-replay-part","reads":false,"permission":{"needs":"operator"}},
-    {"name":"route-calibrate","reads":false,"permission":{"needs":"operator"}}
+    {"name":"route-calibrate","reads":false,"permission":{"needs":"operator"}},
+    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [

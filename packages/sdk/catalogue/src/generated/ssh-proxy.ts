@@ -37,7 +37,8 @@ export const sshProxy: ShippedRole = {
     {"name":"user-list","reads":true,"permission":{"needs":"viewer"}},
     {"name":"user-show","reads":true,"permission":{"needs":"viewer"}},
     {"name":"user-sessions","reads":true,"permission":{"needs":"viewer"}},
-    {"name":"user-sync","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"user-sync","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [

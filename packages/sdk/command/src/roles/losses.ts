@@ -14,6 +14,7 @@ export type ProposedChange =
   | { readonly type: 'resource', readonly before: Row | null, readonly after: Row | null }
   | { readonly type: 'settings', readonly config: Json }
   | { readonly type: 'disabled', readonly nodes: readonly string[], readonly isLast: boolean }
+  | { readonly type: 'stop', readonly node: string, readonly withAgent: boolean }
   | { readonly type: 'node', readonly id: string, readonly name: string, readonly tags: Row['tags'] | null }
 
 const LOSSES_ASK = 'hivemind-losses'

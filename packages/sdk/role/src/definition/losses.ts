@@ -15,6 +15,8 @@ export type ProposedChange<Config = unknown> =
   | { readonly type: 'settings', readonly config: Config }
   /** The holders with these names lose the role. `isLast` tells that no node is left for it. */
   | { readonly type: 'disabled', readonly nodes: readonly string[], readonly isLast: boolean }
+  /** The role's process on the node with this name restarts, or stops for as long as its agent does. */
+  | { readonly type: 'stop', readonly node: string, readonly withAgent: boolean }
   /** A node has these tags afterwards. They are null if it leaves the cluster. */
   | { readonly type: 'node', readonly id: string, readonly name: string, readonly tags: ResourceRow['tags'] | null }
 
@@ -47,6 +49,7 @@ export function lossesAsk ({ losses, checkResource }: Hooks, settings: z.ZodType
       z.object({ type: z.literal('resource'), before: resource.nullable(), after: resource.nullable() }),
       z.object({ type: z.literal('settings'), config: settings }),
       z.object({ type: z.literal('disabled'), nodes: z.array(z.string()), isLast: z.boolean() }),
+      z.object({ type: z.literal('stop'), node: z.string(), withAgent: z.boolean() }),
       z.object({ type: z.literal('node'), id: z.string(), name: z.string(), tags: resource.shape.tags.nullable() })
     ])).max(LOSSES_MAX)
   })

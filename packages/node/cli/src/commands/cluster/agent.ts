@@ -136,6 +136,8 @@ export const agentStop = defineCommand({
       throw usageError(`--${more} needs the data directory of the agent`, 'Run the command on that node.')
     if (isLocal(context.location)) requireLinux('agent stop')
     const pid = isLocal(context.location) ? runningPid(dataDir) : null
+    if (pid !== null || !isLocal(context.location))
+      await (await import('../../roles/interruptions.ts')).announceAgentStop(context)
     if (pid !== null) await stopAgents(context, [{ dataDir, pid }], options.wait, 'fail')
     if (more !== undefined) return await stopMore(context, pid, options)
     if (pid === null) return await stopOverApi(context)

@@ -17,7 +17,7 @@ import { forecastRole } from '../../../roles/forecast.ts'
 import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption, isSameOrigin } from '../../../roles/source.ts'
 import { DECLARE, describeCode, holderOf, problemCheck, roleChecks, undeclaredText } from './checks.ts'
-import { setOption, settingsOf, writeSettings } from './settings.ts'
+import { initialSettings, setOption, settingsOf, writeSettings } from './settings.ts'
 import { findingsTable, nodesText, rolesTable, roleText } from './text.ts'
 import { roleTool, type ScaffoldResult, testRole } from './tool.ts'
 import { changeNodes, confirmAgain, isInPlace, nextSource, previousOf, resumeOrAbort } from './update.ts'
@@ -139,6 +139,8 @@ export const roleEnable = defineCommand({
     forecast, losses)
     const { role } = reply.item
     showWritten(context, reply, `enabled ${role.name} ${role.version}, revision ${role.revision}`)
+    for (const setting of before(role.name) === undefined ? initialSettings(source, config, role.config) : [])
+      context.progress.hint(`(it begins with ${setting}; hivemind role update ${role.name} --set changes that)`)
     if (role.companion !== undefined)
       context.progress.hint(`(with the role ${role.companion}, which it needs)`)
     for (const kind of role.adopts ?? [])

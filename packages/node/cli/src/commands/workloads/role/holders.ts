@@ -3,6 +3,7 @@ import { EXIT } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
 import { reasonOf, reasonOption, resultOf, showWritten } from '@hivemind/command/output'
 import { awaitReady } from '@hivemind/command/roles'
+import { announceRestart } from '../../../roles/interruptions.ts'
 
 const WAITS = 'It waits until the role is ready there, or says why it is not and exits with 10, or after --wait with 8.'
 
@@ -25,6 +26,7 @@ export const roleRestart = defineCommand({
   },
   async run ({ operands: [name = ''], options: { on, wait, detach, reason } }, context) {
     const client = await context.client()
+    await announceRestart(context, name, on)
     const reply = await client.call('role-restart', { params: { name }, body: { on, ...reasonOf(reason) } })
     const { role, node } = reply.item
     context.output.show(resultOf(reply, () => `restarting ${name} on ${node}`))

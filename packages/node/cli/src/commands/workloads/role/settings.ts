@@ -42,6 +42,12 @@ export function settingsOf (
   return settings as Settings
 }
 
+/** The lists that a shipped role has chosen itself when it was first enabled, such as a limit on its clients. */
+export const initialSettings = (source: Role['source'], given: Settings = {}, written: Settings = {}): string[] =>
+  (shippedRoleAt(source)?.settings ?? [])
+    .filter(one => one.default === undefined && Array.isArray(written[one.name]) && given[one.name] === undefined)
+    .map(({ name }) => `${name}=${String(written[name])}`)
+
 const valueAt = (settings: unknown, key: string): unknown =>
   key.split('.').reduce((inner, name) => isRow(inner) && Object.hasOwn(inner, name) ? inner[name] : undefined, settings)
 

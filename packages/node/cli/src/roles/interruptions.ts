@@ -1,0 +1,35 @@
+/** Announces what ends when the processes of roles stop on a node. These commands ask no question. */
+import type { Role } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import type { Context } from '@hivemind/command'
+import { announce } from '@hivemind/command/input'
+import { lossesOfRole } from '@hivemind/command/roles'
+
+/** An agent may be stopped because it hangs. */
+const QUERY = { deadlineMs: 2_000 }
+
+export async function announceAgentStop (context: Context): Promise<void> {
+  try {
+    const client = await context.client('this-agent')
+    const { items } = await client.call('role-list', {}, QUERY)
+    // A role with a limited number of holders goes on elsewhere.
+    const ending = items.filter(({ holders, here }) => holders === 0 && here?.state === 'ready')
+    if (ending.length > 0) await announceStop(context, ending, (await client.status(QUERY)).name, true)
+  } catch (error) {
+    if (!(error instanceof HivemindError) || context.io.stop.aborted) throw error
+  }
+}
+
+/** @param on - undefined for the only holder */
+export async function announceRestart (context: Context, name: string, on: string | undefined): Promise<void> {
+  const { item: role } = await (await context.client()).call('role-show', { params: { name } })
+  const [holder, other] = role.holding.filter(one => on === undefined || one.name === on || one.id === on)
+  if (holder !== undefined && other === undefined) await announceStop(context, [role], holder.name, false)
+}
+
+async function announceStop (
+  context: Context, roles: readonly Role[], node: string, withAgent: boolean
+): Promise<void> {
+  const losses = await Promise.all(roles.map(role => lossesOfRole(context, role, [{ type: 'stop', node, withAgent }])))
+  await announce(context, losses.flat(), { yes: true })
+}

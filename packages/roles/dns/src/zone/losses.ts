@@ -1,0 +1,40 @@
+/** What new settings, or the end of a name server's process, take away from clients. Pure. */
+import { isDeepStrictEqual } from 'node:util'
+import type { ProposedChange } from '@hivemind/role'
+import type { Config } from '../config.ts'
+
+export function lossesOf (change: ProposedChange<Config>, before: Config): readonly string[] {
+  if (change.type === 'stop') {
+    const time = change.withAgent ? 'until its agent is back' : 'for a moment'
+    return [`stops the name server on ${change.node} ${time}, so clients of dns must ask another one`]
+  }
+  if (change.type !== 'settings') return []
+  return [
+    'restarts the name servers of dns one at a time, and each answers no query for a moment',
+    ...lostNames(before, change.config), ...lostAccess(before, change.config)
+  ]
+}
+
+const plain = (zone: string): string => zone.toLowerCase().replace(/\.$/, '')
+const zonesOf = ({ zone, zones, reverse }: Config): Set<string> => new Set([zone, ...zones, ...reverse].map(plain))
+const copyOf = ({ driver, zone }: Config): string | null =>
+  driver.kind === 'update' ? `${plain(driver.zone ?? zone)} on ${driver.server}` : null
+
+function * lostNames (before: Config, after: Config): Generator<string> {
+  const [main, kept, copy] = [plain(before.zone), zonesOf(after), copyOf(after)]
+  if (main !== plain(after.zone)) yield `ends the names of nodes and services under ${main} at once`
+  for (const zone of zonesOf(before))
+    if (!kept.has(zone)) yield `stops serving the zone ${zone} and its records; the setting "zones" can keep it`
+  if (copy !== null && copy !== copyOf(before))
+    yield `deletes all records of ${copy} that hivemind does not have, except its SOA, name servers and signatures`
+}
+
+function * lostAccess (before: Config, after: Config): Generator<string> {
+  const isMoved = !isDeepStrictEqual(before.listen, after.listen)
+  if (after.clients === undefined && (before.clients !== undefined || isMoved))
+    yield 'lets everybody who reaches the name servers query them; the setting "clients" limits that'
+  if (before.transfer.keyFile !== '' && after.transfer.keyFile === '' && after.transfer.allow.length > 0)
+    yield `lets ${after.transfer.allow.join(', ')} transfer the zones without a key`
+  for (const range of before.transfer.allow)
+    if (!after.transfer.allow.includes(range)) yield `takes the secondary ${range} out of transfer.allow`
+}

@@ -1,0 +1,25 @@
+/** What an update of the role announces, besides the restart of each server. */
+import t from 'tap'
+import { config } from '../../src/config.ts'
+import { lossesOf } from '../../src/zone/losses.ts'
+
+const driver = { kind: 'update', server: '10.0.0.53:53', keyFile: '/key' }
+const allow = ['10.0.0.53']
+
+const CASES: ReadonlyArray<readonly [before: object, after: object, losses: readonly string[]]> = [
+  [{ driver }, { driver, zone: 'Hive.Internal.', workers: 2 }, []],
+  [{}, { zone: 'b.test' }, ['ends the names of nodes and services under hive.internal', 'the zone hive.internal']],
+  [{}, { zone: 'b.test', zones: ['hive.internal'] }, ['ends the names of nodes']],
+  [{}, { driver }, ['deletes all records of hive.internal on 10.0.0.53:53']],
+  [{ clients: ['local'] }, {}, ['lets everybody']],
+  [{ listen: '127.0.0.1:53' }, { listen: '0.0.0.0:53' }, ['lets everybody']],
+  [{ transfer: { allow, keyFile: '/key' } }, { transfer: { allow } }, ['without a key']],
+  [{ transfer: { allow } }, { transfer: { allow: ['10.0.0.54'] } }, ['takes the secondary 10.0.0.53']]
+]
+
+t.test('new settings announce the names and the protection that they end', async t => {
+  for (const [before, after, expected] of CASES) {
+    const found = lossesOf({ type: 'settings', config: config.parse(after) }, config.parse(before)).slice(1)
+    t.match([found.length, found], [expected.length, expected], JSON.stringify([before, after]))
+  }
+})

@@ -1,0 +1,24 @@
+/** What a write takes away when it replaces a whole user, as a configuration file does. Pure. */
+import { USER } from '@hivemind/contracts'
+import type { ProposedChange } from '@hivemind/role'
+import { expiryTime } from '../shared/expiry.ts'
+
+export const lossesOf = (change: ProposedChange, now: number): readonly string[] =>
+  change.type === 'resource' && change.before?.kind === USER.name
+    ? [...lostByUser(change.before.name, change.before.definition, change.after?.definition, now)]
+    : []
+
+/** @param wanted - undefined if the user is removed */
+export function * lostByUser (name: string, present: unknown, wanted: unknown, now: number): Generator<string> {
+  const [before, after] = [present, wanted].map(one => USER.schema.safeParse(one).data)
+  if (before?.enabled && (wanted === undefined || after?.enabled === false))
+    yield `ends the sessions of the user ${name}`
+  if (before === undefined || after?.enabled !== true) return
+  if (!before.enabled) yield `enables the disabled user ${name}`
+  if (expiryTime(before.expires) <= now && now < expiryTime(after.expires))
+    yield `admits the user ${name} again, whose access ended on ${before.expires}`
+  else if (before.expires !== '' && after.expires === '') yield `removes the expiry date of the user ${name}`
+  if (before.quota !== '' && after.quota === '') yield `removes the quota of the user ${name}`
+  const groups = before.groups.filter(group => !after.groups.includes(group))
+  if (groups.length > 0) yield `takes the user ${name} out of ${groups.join(', ')}, and ends sessions that lose a target`
+}

@@ -1,0 +1,32 @@
+/** The sessions and logins that new settings end. It follows the rules of `gate/gate.ts`. Pure. */
+import { targetsOf } from '../shared/access.ts'
+import type { User } from '../shared/user.ts'
+import { type Config, guardsAll } from './config.ts'
+import { lostTargets, parseTarget } from './gate/targets.ts'
+import type { View } from './view.ts'
+
+const SHOWN_MAX = 5
+
+const someOf = (all: readonly string[]): string =>
+  all.slice(0, SHOWN_MAX).join(', ') + (all.length > SHOWN_MAX ? ` and ${all.length - SHOWN_MAX} more` : '')
+
+export function * lostBySettings (
+  before: Config, after: Config, { users, adminNetworks }: Pick<View, 'users' | 'adminNetworks'>
+): Generator<string> {
+  const active = users.filter(({ enabled }) => enabled)
+  if (active.length === 0) return
+  for (const alike of Map.groupBy(active, ({ groups }) => groups.join()).values()) {
+    const user = alike[0] as User
+    const kept = targetsOf(user, after).map(parseTarget)
+    const lost = targetsOf(user, before)
+      .filter(one => lostTargets(kept, [parseTarget(one)], [], adminNetworks).length > 0)
+    if (lost.length > 0)
+      yield `ends all ssh-proxy sessions of ${someOf(alike.map(({ name }) => name))}, who can no longer reach ${someOf(lost)}`
+  }
+  if (guardsAll(after) && !guardsAll(before))
+    yield 'ends the ssh-proxy sessions whose forwards cannot be checked for "deny" or logged'
+  for (const target of before.deny ?? []) if (!after.deny?.includes(target)) yield `takes ${target} out of "deny"`
+  if (after.port !== before.port) yield `stops new logins to ssh-proxy on port ${before.port}`
+  if (after.accounts !== before.accounts || (after.accounts === 'shared' && after.login !== before.login))
+    yield 'changes the account with which the users of ssh-proxy must log in'
+}

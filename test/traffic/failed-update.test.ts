@@ -1,0 +1,69 @@
+/**
+ * Goal: settings that harm a balancer reach no second one, and a harmed balancer leaves DNS. Method: the real nginx on
+ * two nodes, and a server of the test that takes a port on one of them.
+ *
+ * Roles: certificates, dns, nginx.
+ */
+import { execFileSync } from 'node:child_process'
+import { Resolver } from 'node:dns/promises'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
+
+const skip = !existsSync('/usr/lib/nginx/modules/ngx_http_lua_module.so') && 'needs nginx with its Lua module'
+const address = { a: '127.0.0.1', b: '127.0.0.2' }
+const fleet = new Fleet()
+const squatter = createServer()
+t.teardown(async () => {
+  squatter.close()
+  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
+  await fleet.stop()
+})
+
+const run = async (line: string) => await fleet.run('a', line.split(' '))
+const hivemind = async (line: string) => expectOk(await run(line))
+
+t.test('updates of balancers', { skip }, async t => {
+  await fleet.init('a')
+  await fleet.join('b', 'a')
+  const [port, httpsPort, listen] = [await freePort(), await freePort(), `127.0.0.1:${await freePort()}`]
+  await once(squatter.listen(httpsPort, address.b), 'listening')
+  const [key, certificate] = [join(fleet.directory, 'shop.key'), join(fleet.directory, 'shop.crt')]
+  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=shop.test -addext ' +
+    `subjectAltName=DNS:shop.test -keyout ${key} -out ${certificate}`
+  execFileSync('openssl', request.split(' '), { stdio: 'ignore' })
+  t.match((await hivemind(`role enable dns --on a --set listen=${listen}`)).stderr, 'begins with clients=local')
+  await hivemind(`role enable nginx --config ${JSON.stringify({ port, httpsPort, address })}`)
+  await hivemind('role enable certificates')
+  await hivemind(`certificate import ${certificate} --key ${key}`)
+  const resolver = new Resolver()
+  resolver.setServers([listen])
+  const balancers = async (): Promise<string> => (await resolver.resolve4('web.service.hive.internal')).sort().join()
+
+  await t.test('a balancer without HTTPS leaves DNS until an update repairs it', async t => {
+    await until('only the good balancer', async () => await balancers() === address.a)
+    const { stderr } = await hivemind(`role update nginx --set httpsPort=${await freePort()}`)
+    t.match(stderr, `warning: this stops HTTPS on port ${httpsPort} of nginx`)
+    await until('both balancers', async () => await balancers() === `${address.a},${address.b}`)
+  })
+
+  await t.test('a node on which the new port is taken keeps the old one, and stops the update', async t => {
+    t.match(await run(`role update nginx --set httpsPort=${httpsPort}`),
+      { code: 10, stderr: /failed on b, .*the last ones remain.*role update nginx --abort/s })
+    await hivemind('role update nginx --abort')
+  })
+
+  await t.test('a new critical problem stops the update at the first node', async t => {
+    t.match(await run('role update nginx --set defaultCertificate=other.test'),
+      { code: 10, stderr: /new problem with role\/nginx: there is no certificate for other\.test/ })
+    t.equal(JSON.parse((await hivemind('role show nginx -o json')).stdout).item.update.done, 0)
+  })
+
+  await t.test('an agent that stops says what ends with it', async t => {
+    t.match((await hivemind('agent stop')).stderr, 'warning: this stops the name server on a')
+  })
+})
