@@ -216,6 +216,15 @@ const DEPLOYER = casesOf('deployer', [
     }
   },
   {
+    raises: ['dependent-fails'],
+    async compute () {
+      const model = await serving()
+      model.client.order({ scale: { db: 0 } })
+      for (const one of model.containers) one.lacksPeers = true
+      return await modelWith('dependent-fails', model)
+    }
+  },
+  {
     raises: ['replica-restarts'],
     async compute () {
       const model = await serving({ web: CHECKED }, 0)

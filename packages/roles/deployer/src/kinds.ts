@@ -58,6 +58,8 @@ const rolloutRecord = z.object({
   since: z.int().min(0).describe('When it entered the phase, in milliseconds since 1970.'),
   outcome: z.enum(OUTCOMES).optional().describe('Set from the phases finishing and returning on.'),
   failure: failure.optional().describe('Why the release has failed.'),
+  isWatchOver: z.boolean().optional()
+    .describe('Whether the old replicas stop, so that dependents are tested without them.'),
   hasRunJob: z.boolean().optional().describe('Whether a job had begun when the release failed.'),
   shadow: shadowResult.optional().describe('How its shadow has ended.')
 })
@@ -111,6 +113,7 @@ export const RELEASE = defineKind('hivemind-release', {
   restores: z.int().min(1).optional().describe('Unless it was applied, the applied release that it repeats.'),
   author: z.string().describe('Who ordered it.'),
   commit: z.string().optional().describe('The Git commit of its files, as the client named it.'),
+  places: z.array(z.string()).optional().describe('Digests of the folder and the Git repository of its files.'),
   message: z.string().optional().describe('The reason that its author gave.'),
   at: count('When, in milliseconds since 1970.'),
   services: z.record(z.string(), z.object({ revision: z.int(), replicas: z.int() }))

@@ -246,7 +246,8 @@ const instanceOf = ({ host, port, node, udp }: Offer): Instance => ({
   ...instanceAt(host, port, node),
   ...(udp && { udp })
 })
-const namedInstanceOf = (offer: Offer): Instance => ({ ...instanceOf(offer), name: offer.name, tags: offer.tags })
+const namedInstanceOf = (offer: Offer): Instance =>
+  ({ ...instanceOf(offer), name: offer.name, tags: offer.tags, ...offer.round && { round: offer.round } })
 
 /** The nodes that run the role. */
 const balancersOf = ({ members }: RoleState): RoleState['members'] =>

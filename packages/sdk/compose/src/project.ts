@@ -94,6 +94,8 @@ export interface ProjectService {
 
 export interface Project extends Readonly<Omit<Safeguards, 'empty'>> {
   readonly name: string
+  /** Whether nobody has chosen that name, so that it is the name of the folder. */
+  readonly isNamedByFolder: boolean
   /** Absolute paths: the folder of the first file, and the files that were given or found. */
   readonly directory: string
   readonly files: readonly string[]

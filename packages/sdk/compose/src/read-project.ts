@@ -60,7 +60,8 @@ export function openProject (options: ReadOptions): OpenedProject {
     const compiled = compileServices(root, profiles, { sources, directory, lookup })
     return {
       name: given.name, directory, files, privateFiles: [...sources.privateFiles], ...compiled, notes: sources.notes,
-      variables: sources.variables.names, unset: sources.variables.usedGaps.map(unsetVariableOf), stored
+      variables: sources.variables.names, unset: sources.variables.usedGaps.map(unsetVariableOf), stored,
+      isNamedByFolder: given.isNamedByFolder
     }
   }
   return { name: given.name, compile }
@@ -113,15 +114,16 @@ function variablesOf (
 
 function nameOf (
   documents: readonly Mapping[], options: ReadOptions, directory: string, scope: { sources: Sources, lookup: Lookup }
-): { readonly name: string, readonly dockerName: string } {
+): { readonly name: string, readonly dockerName: string, readonly isNamedByFolder: boolean } {
   const tree = documents.findLast(({ entries }) => entries.has('name'))?.entries.get('name')
   const written = tree && new Value(withVariables(tree, scope), tree, scope.sources, ['name']).text()
-  const chosen = options.name || scope.lookup('COMPOSE_PROJECT_NAME') || written || basename(directory)
+  const named = options.name || scope.lookup('COMPOSE_PROJECT_NAME') || written
+  const chosen = named || basename(directory)
   const dockerName = dockerNameOf(chosen)
   const name = labelOf(dockerName)
   if (!applicationName.safeParse(name).success) {
     refuse(chosen === written && tree ? tree : { file: scope.sources.shown(directory), line: 0 },
       `"${chosen.slice(0, 80)}" gives no name of 1 to 40 letters, digits and dashes; choose one with --name or "name:"`)
   }
-  return { name, dockerName }
+  return { name, dockerName, isNamedByFolder: !named }
 }

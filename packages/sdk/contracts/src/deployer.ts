@@ -88,6 +88,14 @@ const templating = z.strictObject({
 })
 export type Templating = z.output<typeof templating>
 
+/** Where the files of a release come from. Clients before 0.1.5 do not send it. */
+const projectIdentity = z.strictObject({
+  /** Digests of its folder, and of its place in a Git repository. One match shows that a project is the same. */
+  places: z.array(z.string().regex(/^[0-9a-f]{12}$/)).max(2),
+  isNamedByFolder: z.boolean()
+})
+export type ProjectIdentity = z.output<typeof projectIdentity>
+
 /** The input of the ask `app-apply`. In a dry run, the images need not exist yet. */
 export const applyRequest = z.strictObject({
   application: compiledApplication,
@@ -95,6 +103,7 @@ export const applyRequest = z.strictObject({
   version: z.int().min(0).optional(),
   /** The commit of the caller's checkout, for the history. It is no part of the content, and so changes nothing. */
   commit: z.string().regex(/^[0-9a-f]{7,64}(-dirty)?$/).optional(),
+  project: projectIdentity.optional(),
   canaryPercent: z.int().min(1).max(99).optional(),
   shadow: boundedShadowOrder.optional(),
   /** It makes a new application a preview, which is removed this long after its last `apply`. */
@@ -151,10 +160,16 @@ export interface Plan {
   readonly refusals: readonly string[]
   /** The data that the order deletes. */
   readonly losses?: readonly string[]
+  /** What else it takes away. Each completes "this ...", such as "interrupts shop/db". */
+  readonly announcements?: readonly string[]
   /** The data or protection that the release will not have, although its author may expect it. */
   readonly warnings?: readonly string[]
   readonly notes: readonly string[]
 }
+
+/** All that an order takes away, each as the end of a sentence that begins with "this". */
+export const announcementsOf = ({ losses = [], announcements = [] }: Plan): readonly string[] =>
+  [...losses.map(loss => `deletes ${loss}`), ...announcements]
 
 /** The input of the ask `app-restore`. Volumes are named as in the Compose file, or as in `volume list`. */
 export const restoreRequest = z.strictObject({
@@ -258,6 +273,8 @@ export interface ServiceStatus {
   readonly wanted: number
   /** What it waits for; empty for nothing. */
   readonly note: string
+  /** Set while its tests are repeated after a change of what it depends on, and if they have failed since. */
+  readonly retest?: 'testing' | 'failed'
 }
 
 export interface RouteShadow extends ShadowReport { readonly name: string, readonly route: string }

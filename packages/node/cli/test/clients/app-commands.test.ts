@@ -54,7 +54,8 @@ t.test('scale waits for the new replicas, also after a release that has failed',
   const show = t.captureFn(inTurn(shown({ ...after, state: 'incomplete' }), shown(after)))
   const app = await cluster(t, { 'app-scale': input => { inputs.push(input); return item(PLAN) }, 'app-show': show })
   t.match(await app('scale shop web=5 worker=0'), { exit: 0, out: /release 2 of shop serves/ })
-  t.same([inputs, show.calls.length], [[{ name: 'shop', replicas: { web: 5, worker: 0 } }], 2])
+  const input = { name: 'shop', replicas: { web: 5, worker: 0 } }
+  t.same([inputs, show.calls.length], [[input, input], 2], 'the dry run comes first')
 })
 
 t.test('a rollback, restart or promotion that does not serve exits with 1', async t => {

@@ -106,7 +106,7 @@ t.test('before data is deleted, a person is asked, and a script is warned', asyn
   const refused = await apply(t, answers, [], { typed: 'no\n' })
   t.match(refused, { exit: 6, err: /This will delete what web has written/ })
   t.same(ordersIn(refused.asked), [])
-  t.match(await apply(t, answers), { exit: 0, out: /warning: this deletes what web has written/ })
+  t.match(await apply(t, answers), { exit: 0, err: /warning: this deletes what web has written/ })
 })
 
 t.test('a cluster of 0.1.2 gets no runtime options', async t => {
@@ -119,7 +119,8 @@ t.test('a cluster of 0.1.2 gets no runtime options', async t => {
 })
 
 t.test('an order whose answer was lost is followed, and not given twice', async t => {
-  const answers = [answer({ ...PLAN, version: 1 }), LOST, answer({ ...PLAN, changed: false })]
+  const tried = answer({ ...PLAN, version: 1 })
+  const answers = [tried, tried, LOST, answer({ ...PLAN, changed: false })]
   const { exit, out, asked } = await apply(t, { 'role-ask': () => answers.shift() ?? LOST })
   t.match({ exit, out }, { exit: 0, out: /release 2 of shop serves/ })
   t.match(ordersIn(asked), { length: 1, 0: { version: 1 } })

@@ -1,10 +1,12 @@
 /** The asks that change an application. Their commands run in the client, which follows the rollout. */
 import {
   APPLICATION_LIMITS,
+  announcementsOf,
   applicationName,
   applyRequest,
   envSetRequest,
   envUnsetRequest,
+  type Plan,
   restoreRequest
 } from '@hivemind/contracts'
 import { type Ask, defineAsk, type RoleState, type ScopeGrant } from '@hivemind/role'
@@ -24,11 +26,15 @@ export function orderAsks (queue: OrderQueue): Readonly<Record<string, Ask<unkno
   // Whether an order needs an admin depends on the application, so `state/rights.ts` decides that.
   const order = <Schema extends z.ZodType>(
     schema: Schema, nameIn: (input: z.output<Schema>) => string,
-    answer: (input: z.output<Schema>, context: OrderContext, now: number) => Promise<object>, grant?: ScopeGrant
+    answer: (input: z.output<Schema>, context: OrderContext, now: number) => Promise<Plan>, grant?: ScopeGrant
   ): Ask<unknown, RoleState> =>
     defineAsk(
       schema,
-      async (input, context: OrderContext) => await queue.run(context, async now => await answer(input, context, now)),
+      async (input, context: OrderContext) => {
+        const plan = await queue.run(context, async now => await answer(input, context, now))
+        context.announce(...announcementsOf(plan))
+        return plan
+      },
       { needs: 'operator', dryRun: true, audit: nameIn, scoped: { app: nameIn, ...grant && { grant } } }
     )
   const name = (input: { readonly name: string }): string => input.name

@@ -57,13 +57,14 @@ function appStatus (application: Application, progress: readonly ServiceProgress
   const { row, app } = application
   const current = servicesOf(application, currentRelease(app))
   const specs = new Map([...servicesOf(application, app.wanted), ...current].map(({ name, spec }) => [name, spec]))
-  const services = progress ?? current.map(({ name: service, replicas: wanted }) =>
-    ({ service, state: 'unknown', ready: 0, wanted, note: '', replicas: [] }))
+  const services: ReadonlyArray<Omit<ServiceProgress, 'state'> & { state: string }> = progress ??
+    current.map(({ name: service, replicas: wanted }) =>
+      ({ service, state: 'unknown', ready: 0, wanted, note: '', replicas: [] }))
   return {
     app: row.name, version: app.version, state: overallState(app, progress), wanted: app.wanted, serving: app.serving,
-    services: services.map(({ service, state, ready, wanted, note }) => {
+    services: services.map(({ service, state, ready, wanted, note, retest }) => {
       const { image = '', imageSource = '' } = specs.get(service) ?? {}
-      return { service, state, ready, wanted, image, imageSource, note: note.slice(0, NOTE_MAX) }
+      return { service, state, ready, wanted, image, imageSource, note: note.slice(0, NOTE_MAX), ...retest && { retest } }
     }),
     replicas: services.flatMap(({ service, replicas }) => replicas.map(({ name, id: _id, note, ...replica }) =>
       ({ name, service, ...replica, note: note.slice(0, NOTE_MAX) }))),

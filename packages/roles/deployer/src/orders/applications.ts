@@ -7,6 +7,9 @@ import type { App, Release } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
 import { hashesOf, imageRefusals, scaleRefusals } from '../releases/checks.ts'
 import { clashesOf } from '../releases/clashes.ts'
+import { stopInterruptions } from '../releases/consequences/interruptions.ts'
+import { lostFiles } from '../releases/consequences/lost-files.ts'
+import { rolloutEndedBy } from '../releases/consequences/untested.ts'
 import type { WantedService } from '../releases/draft.ts'
 import { dataFindings } from '../releases/lost-data.ts'
 import { scaleNotes } from '../releases/notes.ts'
@@ -25,7 +28,7 @@ import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import { namesIn, setsOf } from '../state/variable-sets.ts'
 import { readTemplates } from '../variables/storage.ts'
-import { orderRelease, presentServices, type ReleaseRequest, withReplicas } from './new-release.ts'
+import { announced, orderRelease, presentServices, type ReleaseRequest, withReplicas } from './new-release.ts'
 import { changeApp, commitOrder, type OrderContext, planWithoutRelease } from './order.ts'
 import { previewAfter } from './previews.ts'
 import { readPrivateParts } from './private-parts.ts'
@@ -44,8 +47,10 @@ export async function apply (
     .map(one => ({ ...one, replicas: one.spec.replicas, images: hashesOf(one.spec, hashes, inventory) }))
   const preview = previewAfter(application, expiresSeconds, now + clockLagMs(), context.view)
   const schedules = schedulesIn(preview === undefined ? wanted : [])
-  const release: ReleaseRequest =
-    { ...terms, app, origin: 'apply', at: now, services: wanted, schedules, preview, variables }
+  const release: ReleaseRequest = {
+    ...terms, app, origin: 'apply', at: now, services: wanted, schedules, preview, variables,
+    ...terms.project && { places: terms.project.places }
+  }
   const plan = await orderRelease(release, inventory, context)
   if (plan.changed || preview === undefined || application === undefined) return plan
   // An unchanged file extends a preview too. That needs the rights of an order, but leaves the version as it is.
@@ -98,11 +103,14 @@ export async function restart (
 /** The request for a release that repeats an earlier one. */
 export function repeating (
   release: Release, services: readonly WantedService[], application: Application
-): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'schedules' | 'variables' | 'commit'> {
+): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'schedules' | 'variables' | 'commit' | 'places'> {
   const present = servicesOf(application, currentRelease(application.app))
   const schedules = repeatedSchedules(schedulesOf(release), presentSchedules(application), present)
-  const { app, variables, commit } = release
-  return { app, restores: originalRelease(release), services, schedules, variables, ...commit && { commit } }
+  const { app, variables, commit, places } = release
+  return {
+    app, restores: originalRelease(release), services, schedules, variables, ...commit && { commit },
+    ...places && { places }
+  }
 }
 
 /** A repeated release gets today's stored variables. */
@@ -157,14 +165,25 @@ export async function scale (
   const scale = { ...application.app.scale, ...counts }
   const growing = scaled.filter(one => (wanted.get(one.name) ?? 0) > one.replicas)
   const grown = growing.map(one => withReplicas(one, wanted.get(one.name) ?? 0))
+  const snapshot = new Snapshot(context.view)
   const refusals = [
     ...plan.refusals, ...scaleRefusals(services, scale), ...imageRefusals(name, growing, inventory, false),
     ...scopedScaleRefusals(context.caller.scope, name, scale, context.view),
     ...growing.flatMap(one => sharingRefusal(one, wanted.get(one.name) ?? 0, application)),
-    ...clashesOf(context.view, name, grown), ...dataFindings(name, grown, new Snapshot(context.view), now).refusals
+    ...clashesOf(context.view, name, grown), ...dataFindings(name, grown, snapshot, now).refusals
   ]
-  return await commitOrder({ ...plan, services, refusals, notes: scaleNotes(present, wanted) }, context, async () =>
-    await changeApp(application, app => ({ ...ordered(app), scale }), context))
+  const { serving } = application.app
+  const after = present.map(one => ({ ...one, replicas: wanted.get(one.name) ?? one.replicas }))
+  const ended = rolloutEndedBy(wanted, application, snapshot, now)
+  const taken = announced(lostFiles(services, application, inventory, snapshot), [
+    ...ended ? [`ends the rollout of release ${ended.release} of ${name}, so that release ${serving} serves again`] : [],
+    ...stopInterruptions(name, present, after)
+  ])
+  // The release may have passed or failed since this order read the log.
+  const revise = (app: App): App => ({ ...ordered(app), scale, ...ended && isUnderway(app) && { rollout: ended } })
+  return await commitOrder(
+    { ...plan, ...taken, ...ended && { release: serving }, services, refusals, notes: scaleNotes(present, wanted) },
+    context, async () => await changeApp(application, revise, context))
 }
 
 function sharingRefusal ({ name, spec }: ServiceVersion, replicas: number, { app, releases }: Application): string[] {
@@ -201,9 +220,12 @@ export async function removeApplication ({ name }: { readonly name: string }, co
   const kept = `these volumes keep their data, and the next apply of ${name} uses them again: ${someOf(volumes)}`
   const variables = namesIn(setsOf(name, application.app, context.view.resources).current)
   const fate = application.app.preview === undefined ? `stay until hivemind app env unset ${name} NAME` : 'end with it'
+  const services =
+    plan.services.map(({ service }): ServiceChange => ({ service, action: 'remove', replicas: 0, changes: [] }))
+  const losses =
+    [...listed(`the volumes of the preview ${name}`, deleted), ...lostFiles(services, application, inventory, snapshot)]
   return await commitOrder({
-    ...plan, exposed: [], refusals,
-    services: plan.services.map(({ service }) => ({ service, action: 'remove', replicas: 0, changes: [] })),
+    ...plan, exposed: [], refusals, services, ...announced(losses, []),
     notes: [
       ...listed('it is a preview, so these volumes are deleted with it', deleted),
       ...volumes.length === 0 ? [] : [kept, 'to delete one: hivemind volume remove NAME'],

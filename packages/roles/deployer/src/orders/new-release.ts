@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { exposuresOf, type Plan, type Safeguards, type ServiceChange, type ShadowOrder } from '@hivemind/contracts'
+import { exposuresOf, type Plan, type ProjectIdentity, type Safeguards, type ServiceChange, type ShadowOrder } from '@hivemind/contracts'
 import type { RoleFact } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
 import { snapshotNotes, supportsSharedDisks, withAppArmor } from '../compat.ts'
@@ -16,8 +16,12 @@ import {
   sizeRefusals
 } from '../releases/checks.ts'
 import { clashesOf } from '../releases/clashes.ts'
+import { releaseInterruptions } from '../releases/consequences/interruptions.ts'
+import { lostFiles } from '../releases/consequences/lost-files.ts'
+import { projectChanges } from '../releases/consequences/other-project.ts'
+import { untestedWarnings } from '../releases/consequences/untested.ts'
 import { type Draft, draftOf, type PrivateParts, type WantedService } from '../releases/draft.ts'
-import { imageVolumeRefusals, lossesOf, withImageVolumes } from '../releases/image-volumes.ts'
+import { imageVolumeRefusals, sharedDatabaseRefusals, withImageVolumes } from '../releases/image-volumes.ts'
 import { journalTagRefusals } from '../releases/journal-tags.ts'
 import { dataFindings } from '../releases/lost-data.ts'
 import { imageVolumeNotes, notesOf, shadowNotes } from '../releases/notes.ts'
@@ -53,11 +57,12 @@ import { readPrivateParts, SecretNames } from './private-parts.ts'
 export interface Terms { readonly canaryPercent?: number | undefined, readonly shadow?: ShadowOrder | undefined }
 
 export interface ReleaseRequest
-  extends Pick<Release, 'restores' | 'at' | 'variables' | 'commit'>, VariablesRequest, Terms {
+  extends Pick<Release, 'restores' | 'at' | 'variables' | 'commit' | 'places'>, VariablesRequest, Terms {
   /** The new lifetime of a preview. */
   readonly preview?: Preview | undefined
   readonly schedules: Schedules
   readonly safeguards?: Safeguards | undefined
+  readonly project?: ProjectIdentity | undefined
   /** The version of the application against which the caller has planned. */
   readonly version?: number | undefined
 }
@@ -103,7 +108,7 @@ function completed (
 export async function orderRelease (
   request: ReleaseRequest, inventory: Inventory, context: OrderContext
 ): Promise<Plan> {
-  const { services: _filed, templating: _templating, change: _change, ...rest } = request
+  const { services: _filed, templating: _templating, change: _change, project: _project, ...rest } = request
   const { version, canaryPercent, shadow, preview, schedules: asked, safeguards, ...head } = rest
   const { view, caller: { scope, isAdmin } } = context
   const application = inventory.applications.get(head.app)
@@ -143,14 +148,14 @@ export async function orderRelease (
     ...draft.changed ? sizeRefusals(writes.release, writes.revisions, inventory, context.caller) : [],
     ...draft.changed && shadow !== undefined ? shadowRefusals(shadow, draft, application, context) : []
   ]
-  const losses = lossesOf(draft, servicesIn(application, app => [app.serving]), inventory).slice(0, REFUSALS_MAX)
   const warnings = [
     ...draft.changed ? volumes.warnings(services, safeguards?.empty) : findings.refusals, ...findings.warnings,
-    ...endedBackupWarnings(services, schedules, presentSchedules(application)),
+    ...endedBackupWarnings(services, schedules, presentSchedules(application)), ...untestedWarnings(draft),
     ...added.warnings ?? [], ...stored.warnings, ...draft.changed && isAdmin ? access.warnings : []
   ].slice(0, REFUSALS_MAX)
   return await commitOrder({
-    app: head.app, version: app?.version ?? 0, release: number, changed, refusals, ...losses.length > 0 && { losses },
+    app: head.app, version: app?.version ?? 0, release: number, changed, refusals,
+    ...draft.changed && takenAway(request, draft, inventory, new Snapshot(view)),
     services: changesIn(draft, head.origin === 'apply' ? jobsOf(draft, application) : new Set()),
     exposed: exposuresOf(services), needsAdmin, ...warnings.length > 0 && { warnings },
     notes: [
@@ -168,6 +173,22 @@ export async function orderRelease (
   })
 }
 
+function takenAway (
+  { app, project, shadow }: ReleaseRequest, draft: Draft, inventory: Inventory, snapshot: Snapshot
+): Pick<Plan, 'losses' | 'announcements'> {
+  if (shadow?.promote === false) return {}
+  const application = inventory.applications.get(app)
+  return announced(lostFiles(changesIn(draft, new Set()), application, inventory, snapshot), [
+    ...projectChanges(project, application), ...releaseInterruptions(app, draft, presentServices(application), snapshot)
+  ])
+}
+
+/** The fields of a plan that say what its order takes away. */
+export const announced = (losses: readonly string[], others: readonly string[]) => ({
+  ...losses.length > 0 && { losses: losses.slice(0, REFUSALS_MAX) },
+  ...others.length > 0 && { announcements: others.slice(0, REFUSALS_MAX) }
+})
+
 /** The log has the whole reason. */
 const MESSAGE_MAX = 200
 
@@ -184,6 +205,7 @@ const draftRefusals = (
       : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`),
   ...networkShareRefusals(app, draft.services, shadow !== undefined, new Snapshot(view), caller),
   ...imageVolumeRefusals(draft),
+  ...sharedDatabaseRefusals(draft, inventory),
   ...scheduleRefusals(draft.schedules, view),
   ...jobRefusals(draft.services, view),
   ...exposureRefusals(exposuresOf(draft.services)),

@@ -9,6 +9,7 @@ import { isLegacySpec } from '../compat.ts'
 import type { NamedSpec } from '../state/applications.ts'
 import type { Inventory } from '../state/inventory.ts'
 import { sha256 } from '../state/names.ts'
+import { listOf } from '../state/snapshot.ts'
 import type { Draft, WantedService } from './draft.ts'
 
 const DATA_IMAGES = new Set(`
@@ -59,9 +60,19 @@ export const imageVolumeRefusals = ({ services }: Draft): string[] => services.f
     `it has for the VOLUME of its image. To do without that data, list ${volume.path} under "tmpfs"`]
 })
 
-/** The data that is deleted together with the replicas which a release replaces. */
-export function lossesOf ({ services }: Draft, serving: readonly NamedSpec[], inventory: Inventory): string[] {
-  const replaced = new Set(services.filter(({ change }) => change.action === 'change').map(({ name }) => name))
-  return serving.filter(({ name }) => replaced.has(name)).flatMap(({ name, spec }) =>
-    unmountedPaths(spec, inventory).map(path => `what ${name} has written to ${path}, which is in no volume`))
+/**
+ * Two servers on the same files destroy a database. What runs that way already is left alone, and so is a client with
+ * the image of a database, whose volume is at another path.
+ */
+export function sharedDatabaseRefusals ({ services }: Draft, { images }: Inventory): string[] {
+  const several = services.filter(({ change: { action, replicas } }) => action !== 'keep' && replicas > 1)
+  return several.flatMap(({ name, spec }) => {
+    const declared = isDataImage(spec) ? listOf<string>(images.get(spec.image)?.definition['volumes']) : []
+    const hasData = (path: string): boolean =>
+      DATA_FOLDER.test(path) || declared.some(one => `${one}/`.startsWith(`${path}/`))
+    const volume = spec.volumes.find(one => !one.readOnly && !one.concurrent && !one.ofImage && hasData(one.path))
+    return volume === undefined ? [] : `service ${name}: its replicas would all write to the database in the volume ` +
+      `${volume.name}, and destroy it. Give each server a service and a volume of its own. If these replicas can ` +
+      'share the files, give the volume "x-hivemind: { concurrent: true }"'
+  })
 }

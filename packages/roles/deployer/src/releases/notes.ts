@@ -7,7 +7,7 @@ import { isLegacySpec } from '../compat.ts'
 import { listed } from '../lists.ts'
 import { stopsForVolumes } from '../rollout/services/volumes.ts'
 import {
-  type Application, predecessorsOf, type ServiceVersion, servicesOf, sharesNetwork
+  type Application, type NamedSpec, type ServiceVersion, servicesOf, sharesNetwork
 } from '../state/applications.ts'
 import { currentRelease, isUnderway } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
@@ -22,35 +22,28 @@ const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolea
     change.replicas !== replicas
 }
 
-/** The services that are unavailable during the rollout. */
+/** The advice comes when a service gets its first such volume, and not with each update. */
 function stopNotes (services: readonly DraftedService[], serving: readonly ServiceVersion[]): string[] {
-  const updates = services.flatMap(({ name, spec, keeps }) => {
-    const before = predecessorsOf(name, serving, services)
-      .find(one => one.name === name || spec.volumes.some(volume => volumesOf([one]).has(volume.name)))
-    return before === undefined || before.number === keeps || spec.job ? [] : [{ name, spec, before: before.spec }]
-  })
-  const forVolumes = updates.filter(({ before, spec }) => stopsForVolumes(before, spec))
-  const forNetwork = updates.filter(({ before, spec }) => [before, spec].some(sharesNetwork))
-  const routed = forVolumes.filter(({ spec }) => spec.routes.length > 0 && stopsForVolumes(spec, spec))
-  return Object.entries({
-    'these have a volume, so they stop before they start again': forVolumes,
-    'these share a network namespace, so they stop before they start again': forNetwork,
-    'these serve no requests meanwhile; a volume that two versions can share may say "concurrent: true"': routed
-  }).flatMap(([text, some]) => listed(text, some.map(({ name }) => name)))
+  const pauses = ({ spec }: NamedSpec): boolean => spec.routes.length > 0 && stopsForVolumes(spec, spec)
+  const known = new Set(serving.filter(pauses).map(({ name }) => name))
+  const text = 'these pause for each update; a volume that two versions can share may say "concurrent: true"'
+  return listed(text, services.filter(one => pauses(one) && !known.has(one.name)).map(({ name }) => name))
 }
 
 const volumesOf = (services: ReadonlyArray<Pick<DraftedService, 'spec'>>): Set<string> =>
   new Set(services.flatMap(({ spec }) => spec.volumes.map(({ name }) => name)))
 
+const STALE_ADDRESS = 'one that looks a name up only once fails until its test or health check restarts it'
+
 /** Replicas have new addresses, which a program that has looked up the name once never learns. */
 function addressNotes (services: readonly DraftedService[]): string[] {
   const moving = new Set(services.filter(({ change, spec }) => change.action === 'change' && !spec.job)
-    .map(({ name }) => name))
+    .filter(({ spec }) => !stopsForVolumes(spec, spec) && !sharesNetwork(spec)).map(({ name }) => name))
   const staying = services.filter(({ keeps, spec }) =>
     keeps !== undefined && !spec.job &&
     spec.dependsOn.some(({ service }) => moving.has(service) && service !== spec.runtime?.networkOf))
   const text = 'these keep running while what they depend on gets new addresses; ' +
-    'one that looks a name up only once, as nginx does, needs "restart: true" in depends_on'
+    `${STALE_ADDRESS}, unless it has "restart: true" in depends_on`
   return listed(text, staying.map(({ name }) => name))
 }
 
@@ -59,8 +52,7 @@ export function scaleNotes (services: readonly ServiceVersion[], counts: Readonl
   const shrinking = new Set(services.filter(({ name, replicas }) => (counts.get(name) ?? replicas) < replicas)
     .map(({ name }) => name))
   const callers = services.filter(({ spec }) => !spec.job && spec.dependsOn.some(one => shrinking.has(one.service)))
-  const text = 'these depend on a service that loses replicas; ' +
-    'one that looks a name up only once, as nginx does, needs "hivemind app restart" afterwards'
+  const text = `these depend on a service that loses replicas; ${STALE_ADDRESS}`
   return listed(text, callers.map(({ name }) => name))
 }
 

@@ -12,6 +12,7 @@
 import { type App, type Failure, isShadowPhase, type RolloutRecord, shortReason } from '../kinds.ts'
 import type { Application } from '../state/applications.ts'
 import { groupName, ingressesOf } from '../state/names.ts'
+import { type DependentsPlan, hasRetest } from './dependents/dependents-plan.ts'
 import { LIMITS_MS } from './model/clock.ts'
 import { change, type Operation } from './model/operations.ts'
 import type { RolloutState } from './model/rollout-state.ts'
@@ -27,6 +28,7 @@ import { judge, type Verdict } from './verdict.ts'
 /** What the other parts of the planner have found in this pass. */
 interface Findings {
   readonly services: readonly ServicePlan[]
+  readonly dependents: DependentsPlan
   readonly routes: RoutesPlan
   readonly shadow: ShadowPlan
   /** Why the log has refused an operation of the application in the previous pass. */
@@ -71,9 +73,11 @@ function nextPhase (app: App, findings: Findings, rollout: RolloutState): NextPh
   return rollout.phase !== 'done' && hasEnded(app, findings, rollout) ? { phase: 'done' } : null
 }
 
-function nextTrialPhase (app: App, { services, routes, refusal }: Findings, rollout: RolloutState): NextPhase | null {
+function nextTrialPhase (app: App, findings: Findings, rollout: RolloutState): NextPhase | null {
+  const { services, dependents, routes, refusal } = findings
   const verdicts = services.flatMap(plan => routeVerdicts(plan, rollout))
-  const failure = failureBySwitch(rollout) ?? [...services, ...verdicts].find(one => one.failure !== undefined)?.failure
+  const failure = failureBySwitch(rollout) ??
+    [...services, ...verdicts, dependents].find(one => one.failure !== undefined)?.failure
   if (failure !== undefined) {
     const reason = shortReason(`${failure.reason}${refusal === undefined ? '' : `; ${refusal}`}`)
     const outcome = app.serving === 0 ? 'failed' : 'rolled-back'
@@ -83,11 +87,24 @@ function nextTrialPhase (app: App, { services, routes, refusal }: Findings, roll
   const passed: NextPhase = { phase: 'finishing', outcome: 'succeeded', serving: rollout.release }
   // `app promote` takes the percentage away, and the remaining services start.
   if (rollout.phase === 'canary') return rollout.canaryPercent > 0 ? null : { phase: 'starting' }
-  if (rollout.phase === 'watching') return isWatchOver(verdicts, rollout) ? passed : null
+  if (rollout.phase === 'watching') {
+    if (rollout.record?.isWatchOver !== true) {
+      if (!isWatchOver(verdicts, rollout)) return null
+      // A dependent may work only because the old replicas still stand by.
+      if (hasRetest(dependents, 'provisional')) return { phase: 'watching', isWatchOver: true }
+    }
+    return awaitsDependents(dependents, rollout) ? null : passed
+  }
   if (!routes.isSettled || !services.every(({ isDone, awaitsPromotion }) => isDone || awaitsPromotion)) return null
   if (rollout.canaryPercent > 0) return { phase: 'canary' }
   const hasChange = services.some(({ service: { target } }) => target !== undefined && rollout.isChanged(target))
   return hasChange ? { phase: 'watching' } : passed
+}
+
+function awaitsDependents (dependents: DependentsPlan, { clock, name, release }: RolloutState): boolean {
+  const awaitsEnd = hasRetest(dependents, 'provisional') &&
+    !clock.hasLasted(`former peers ${name} ${release}`, LIMITS_MS.retest.formerPeers)
+  return awaitsEnd || hasRetest(dependents, 'testing')
 }
 
 type RouteVerdict = Pick<Verdict, 'is'> & { readonly failure: Failure | undefined }
@@ -126,11 +143,12 @@ function isWatchOver (verdicts: readonly RouteVerdict[], { clock, name, release 
  * Whether `finishing` or `returning` is over. The planner keeps working after that: `done` only tells a waiting client
  * that there is nothing more to learn.
  */
-function hasEnded (app: App, { services, routes }: Findings, { name, phase, clock }: RolloutState): boolean {
+function hasEnded (app: App, { services, dependents, routes }: Findings, rollout: RolloutState): boolean {
+  const { name, phase, clock } = rollout
   const isLate = clock.hasLasted(`ending ${name} ${app.wanted}`, LIMITS_MS.ending)
   const retiring = services.flatMap(plan => plan.retiring)
   const isTargetUp = phase === 'finishing' || services.every(({ isDone }) => isDone)
   const isSettled = isTargetUp && routes.isSettled && retiring.every(({ isStarted }) => !isStarted) &&
     (retiring.length === 0 || clock.hasLasted(`stopping ${name} ${app.wanted}`, LIMITS_MS.stopping))
-  return isSettled || isLate
+  return (!awaitsDependents(dependents, rollout) && isSettled) || isLate
 }

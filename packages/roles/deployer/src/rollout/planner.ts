@@ -11,6 +11,7 @@ import { APP } from '../kinds.ts'
 import type { Application } from '../state/applications.ts'
 import { disposableVolumes } from '../state/preview-volumes.ts'
 import type { Snapshot } from '../state/snapshot.ts'
+import { type DependentsPlan, planDependents } from './dependents/dependents-plan.ts'
 import type { Clock } from './model/clock.ts'
 import { type Operation, operationsOf, type Planned, remove } from './model/operations.ts'
 import { RolloutState } from './model/rollout-state.ts'
@@ -23,6 +24,7 @@ import { awaitsData, deleteVolume, planRestores } from './resources/restores.ts'
 import { planRoutes } from './resources/routes.ts'
 import { planVariables } from './resources/variables.ts'
 import { planRuns, type RunsPlan } from './runs/runs-plan.ts'
+import { awaitsBalancer } from './services/lifecycle.ts'
 import { planServices, type ServicePlan } from './services/service-plan.ts'
 import { planShadow, type ShadowPlan } from './shadows/shadow-plan.ts'
 import { planSnapshots } from './snapshots/snapshot-plan.ts'
@@ -31,6 +33,7 @@ export interface ApplicationPlan extends Planned {
   readonly rollout: RolloutState
   /** Null if the application cannot be read. Nothing of it is touched then. */
   readonly services: readonly ServicePlan[] | null
+  readonly dependents?: DependentsPlan
   readonly shadow?: ShadowPlan
   readonly runs?: RunsPlan
   readonly marks?: MarksPlan
@@ -44,6 +47,7 @@ export function planApplications (
 ): readonly ApplicationPlan[] {
   const plans: ApplicationPlan[] = []
   const reserved: NetworkDefinition[] = []
+  awaitsBalancer({ snapshot, clock }) // The time counts from a balancer's loss, so a dead one delays no later rollout.
   for (const name of snapshot.names) {
     const plan = planApplication(new RolloutState(name, snapshot, clock), reserved, refusals.get(name))
     plans.push(plan)
@@ -66,6 +70,7 @@ export function planApplication (
   const volumes = planVolumes(rollout)
   const workload = planServices(replicas, rollout)
   const { services } = workload
+  const dependents = planDependents(services, rollout)
   const runs = planRuns(replicas, rollout)
   const routes = planRoutes(services, rollout)
   const pools = planPools(services, rollout)
@@ -73,9 +78,11 @@ export function planApplication (
   const restores = planRestores(rollout)
   const snapshots = planSnapshots(services, rollout)
   const variables = planVariables(rollout)
-  const operations =
-    operationsOf([networks, marks, volumes, workload, runs, routes, pools, shadow, restores, snapshots, variables])
-  const plan = { rollout, services, shadow, runs, marks, operations, newNetworks: networksCreatedBy(operations) }
+  const operations = operationsOf([
+    networks, marks, volumes, workload, dependents, runs, routes, pools, shadow, restores, snapshots, variables
+  ])
+  const plan =
+    { rollout, services, dependents, shadow, runs, marks, operations, newNetworks: networksCreatedBy(operations) }
   if (application === undefined) return plan
 
   if (rollout.isRemoving) {
@@ -83,7 +90,7 @@ export function planApplication (
     return isEmpty ? { ...plan, operations: finishRemoval(application, snapshot) } : plan
   }
 
-  const transition = planTransition(application, { services, routes, shadow, refusal }, rollout)
+  const transition = planTransition(application, { services, dependents, routes, shadow, refusal }, rollout)
   if (transition === null) return plan
   // The operations above lead to the present target, so they are wrong once another release becomes the target.
   const stillValid = transition.changesTarget ? [] : operations

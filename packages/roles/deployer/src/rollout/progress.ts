@@ -2,10 +2,11 @@
  * The progress of a rollout as `app show` and `apply` print it. It is read from a plan that is never written, so it
  * gives the same reasons that drive the rollout. Pure.
  */
-import type { ReplicaFields, ReplicaStatus, ShadowStatus } from '@hivemind/contracts'
+import type { ReplicaFields, ReplicaStatus, ServiceStatus, ShadowStatus } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { type Replica, Snapshot } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
+import type { Retest } from './dependents/retest.ts'
 import { Clock, LIMITS_MS } from './model/clock.ts'
 import { RolloutState } from './model/rollout-state.ts'
 import { type ApplicationPlan, planApplication } from './planner.ts'
@@ -29,7 +30,7 @@ export interface ReplicaProgress extends Pick<ReplicaStatus, 'restarts' | 'memor
   readonly note: string
 }
 
-export interface ServiceProgress {
+export interface ServiceProgress extends Pick<ServiceStatus, 'retest'> {
   readonly service: string
   /**
    * `waiting`: the service waits for its dependencies. `finished`: a job has run, or need not run. `failed`: the
@@ -52,8 +53,14 @@ const dryRun = (view: View, app: string): ApplicationPlan =>
 
 /** @returns the services of the target in their start order, and then those that are being removed */
 export function progressOf (view: View, app: string): ServiceProgress[] {
-  const { services, rollout } = dryRun(view, app)
-  return (services ?? []).map(plan => serviceProgress(plan, rollout))
+  const { services, dependents, rollout } = dryRun(view, app)
+  return (services ?? [])
+    .map(plan => ({ ...serviceProgress(plan, rollout), ...retestProgress(dependents?.retests.get(plan.service.name)) }))
+}
+
+function retestProgress (retest: Retest | undefined): Partial<ServiceProgress> {
+  if (retest?.state !== 'testing' && retest?.state !== 'failed') return {}
+  return { retest: retest.state, note: retest.problem || 'its tests are repeated' }
 }
 
 export function shadowStatusOf (view: View, app: string, release: number): ShadowStatus {

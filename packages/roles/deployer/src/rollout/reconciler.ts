@@ -50,7 +50,7 @@ export class Reconciler {
     const plans = planApplications(new Snapshot(view), clock, this.#refusals)
     this.#problems = plans.flatMap(plan => [
       ...problemsOf(plan, this.#refusals.get(plan.rollout.name)), ...plan.runs?.problems ?? [],
-      ...plan.marks?.problems ?? []
+      ...plan.marks?.problems ?? [], ...plan.dependents?.problems ?? []
     ])
     this.#fence = fence
     this.#clock = clock

@@ -195,6 +195,11 @@ export class Snapshot {
   get applications (): ReadonlyMap<string, Application> { return this.#resources.applications }
   get networks (): readonly ResourceRow[] { return this.#resources.networks }
 
+  /** The balancers whose agent does not answer, and which may still have clients. */
+  get absentBalancers (): readonly MemberRow[] {
+    return this.balancers.members.filter(node => !node.reachable && !this.isLeaving(node))
+  }
+
   /** Names of all applications, also of those that are gone and have left something behind. */
   get names (): readonly string[] {
     const { owned, runs, releaseSnapshots } = this.#resources

@@ -85,7 +85,7 @@ export class ModelBalancer {
         const state = this.#stateOf(one, route, now)
         const open = Number(state !== 'serving' && this.#busyUntil.has(one)) +
           this.#pending.filter(request => request.one === one).length
-        return [nameOf(one), { state, open, problem: state === 'failed' ? 'status 500' : '' }]
+        return [nameOf(one), { state, open, problem: state === 'failed' ? 'status 500' : '', lastTest: one.lastTest }]
       }))
     })))
   }

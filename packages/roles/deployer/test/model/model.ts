@@ -67,6 +67,8 @@ export class Model {
   isUpgraded = true
   /** Whether there is a second balancer, which never reports. */
   hasStuckBalancer = false
+  /** Whether the agent of that second balancer is away. */
+  isStuckBalancerAway = false
   /** Until then, the first one loads no route. */
   balancerPausedUntil = 0
   fault: (fact: RoleFact) => WriteFault = () => null
@@ -106,7 +108,10 @@ export class Model {
     return {
       self: { id: 'a', name: 'a' }, degraded: false, resources: this.log.rows,
       capabilities: this.isUpgraded ? [...this.snapshots.capabilities, RUNTIME_OPTIONS] : [],
-      members: [BALANCER, ...this.hasStuckBalancer ? [STUCK] : [], ...this.nodes.map(node => node.member(this.now))],
+      members: [
+        BALANCER, ...this.hasStuckBalancer ? [{ ...STUCK, reachable: !this.isStuckBalancerAway }] : [],
+        ...this.nodes.map(node => node.member(this.now))
+      ],
       feeds: [
         row(ROUTE_GROUPS.name, BALANCER.id, this.balancer.facts),
         row(SHADOW_TALLIES.name, BALANCER.id, this.shadows.facts),

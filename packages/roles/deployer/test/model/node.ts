@@ -1,5 +1,5 @@
 /** A hypervisor of the model. What the program of a container does is in the name of its image. */
-import type { ProgramExit, ReplicaFields } from '@hivemind/contracts'
+import { type ProgramExit, RETEST_TAG, type ReplicaFields, type TestResult } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
 import { TAGS } from '../../src/state/names.ts'
@@ -29,6 +29,8 @@ export class Container {
   wasHealthy = false
   /** The addresses, MACs and host name with which its program has started. */
   identity: { readonly cards: readonly string[], readonly hostname?: string | undefined } = { cards: [] }
+  /** Whether it answers its tests wrongly, because it does not reach its peers. */
+  lacksPeers = false
   readonly madeAt: number
 
   constructor (row: ResourceRow, now: number) {
@@ -44,6 +46,10 @@ export class Container {
 
   get volumes (): readonly string[] {
     return listOf<{ name: string }>(this.row.definition['volumes']).map(one => one.name)
+  }
+
+  get lastTest (): TestResult {
+    return { round: this.row.tags[RETEST_TAG] ?? '', problem: this.lacksPeers ? 'status 502' : '' }
   }
 
   answers (now: number): boolean {
@@ -69,6 +75,7 @@ export class Container {
       state: this.signalledAt === null ? 'running' : 'stopping',
       young,
       health,
+      lastCheck: health && this.lastTest,
       wasHealthy: this.wasHealthy
     }
   }

@@ -188,7 +188,7 @@ t.test('app scale names the services that may keep the address of a removed repl
   const deployer = new Deployer()
   await deployer.deploy({ ...SHOP, front: { dependsOn: [{ service: 'web', condition: 'started' }] } })
   t.same((await deployer.order('scale', { replicas: { web: 4 } })).notes, [])
-  t.match((await deployer.order('scale', { replicas: { web: 1 } })).notes, [/app restart.*: front$/])
+  t.match((await deployer.order('scale', { replicas: { web: 1 } })).notes, [/loses replicas.*: front$/])
 })
 
 t.test('app scale does not start a second database on one volume', async t => {

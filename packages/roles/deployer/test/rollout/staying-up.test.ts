@@ -143,3 +143,15 @@ t.test('each machine of a pool gets a replica, and the pool follows the service 
   await rollOut(model, { web: { routes: [ROUTE] } })
   t.same(model.log.find('pool', 'web')?.definition, { service: '', scaleBy: 'none', minimum: 1 })
 })
+
+t.test('old replicas run on for a balancer whose agent has just gone away, but not for a dead one', async t => {
+  const model = await serving({ web: { routes: [ROUTE] } })
+  Object.assign(model, { hasStuckBalancer: true, isStuckBalancerAway: true })
+  model.client.apply({ web: { routes: [ROUTE], ...version(2) } })
+  await model.wait(55_000)
+  t.same(model.events, ['start shop.web.2.1'])
+  await model.reach('done')
+  model.client.apply({ web: { routes: [ROUTE], ...version(3) } })
+  await model.wait(25_000)
+  t.same(model.running, ['shop.web.3 on a'])
+})

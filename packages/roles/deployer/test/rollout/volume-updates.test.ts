@@ -62,14 +62,16 @@ t.test('a concurrent volume stops its service for the conversion that its first 
 t.test('the plan names the services that stop first', async t => {
   const deployer = new Deployer().finishUpgrade()
   const reader = { volumes: [{ name: 'other', path: '/other', readOnly: true }] }
-  const notesFor = async (web: Draft): Promise<string> =>
-    (await deployer.plan({ web, reader: { ...reader, ...version(2) } })).notes.join('\n')
+  const linesFor = async (web: Draft): Promise<string> =>
+    (await deployer.plan({ web, reader: { ...reader, ...version(2) } })).announcements?.join('\n') ?? ''
+  t.match((await deployer.plan({ web: alone(1) })).notes.join('\n'), /"concurrent: true": web$/m)
   await deployer.deploy({ web: alone(1), reader })
   for (const name of ['uploads', 'other'])
     deployer.put('vm', `volume.shop_${name}`, volumeDefinition(), { [APPLICATION_TAG]: 'shop' })
-  t.match(await notesFor(alone(2)), /stop before they start again: web\n.*"concurrent: true": web/)
-  t.match(await notesFor(concurrent(2)), /stop before they start again: web$/m)
-  t.match((await deployer.plan({ site: alone(2), reader })).notes.join('\n'), /serve no requests meanwhile.*: site$/m)
+  for (const web of [alone(2), concurrent(2)])
+    t.equal(await linesFor(web), 'interrupts shop/web, which stops before it starts again')
+  t.same((await deployer.plan({ site: alone(2), reader })).announcements,
+    ['interrupts shop/site, which stops before it starts again', 'stops and removes these services of shop: web'])
   await deployer.deploy({ web: concurrent(2), reader })
-  t.notMatch(await notesFor(concurrent(3)), /stop before/)
+  t.equal(await linesFor(concurrent(3)), '')
 })

@@ -1,6 +1,6 @@
 /** How the program of a container runs and ends: fields of the kind `vm`, and what its node reports about it. Pure. */
 import { constants } from 'node:os'
-import { programExit } from '@hivemind/contracts'
+import { programExit, testResult } from '@hivemind/contracts'
 import * as z from 'zod'
 
 /** A hypervisor offers this feature if it knows these fields. */
@@ -80,6 +80,10 @@ export const programFacts = z.object({
   health: z.enum(['starting', 'healthy', 'unhealthy']).optional(),
   /** Set once its health check has passed, until its program ends. */
   wasHealthy: z.boolean().optional(),
+  /** The result of its latest health check, while the deployer asks for a round of tests. */
+  lastCheck: testResult.optional(),
+  /** The indexes of those `files` of a replica to which it has written. */
+  writtenCopies: z.array(z.int()).optional(),
   /** How the program last ended on this node. It stays set after a restart. */
   exit: programExit.optional(),
   /** The number of restarts since the program last ran for a longer time. Absent if there were none. */

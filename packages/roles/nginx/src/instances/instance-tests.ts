@@ -6,7 +6,7 @@
  */
 
 import { readFileSync } from 'node:fs'
-import { isUdp } from '@hivemind/contracts'
+import { isUdp, type TestResult } from '@hivemind/contracts'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import { FILES } from '../files.ts'
@@ -31,6 +31,8 @@ const results = z.record(z.string(), z.object({
   problem: z.string(),
   /** Whether the instance gave a wrong answer. Otherwise it may only be starting. */
   isWrong: z.boolean().default(false),
+  /** The round that the deployer had asked for when the latest test began. */
+  round: z.string().optional(),
   /** When the latest test ended, in milliseconds since 1970. */
   at: z.number()
 }))
@@ -150,13 +152,20 @@ export class InstanceTests {
     return ms !== null || !isTested(route) ? null : { state: isWrong ? 'failed' : 'waiting', problem }
   }
 
+  /** The latest test of an instance; null unless it belongs to a round, or has failed after an earlier one passed. */
+  lastTestOf (route: Route, instance: Instance): TestResult | null {
+    const { ms = null, round = '', problem = '' } = this.#results.get(keyOf(route, instance)) ?? {}
+    return round !== '' || (ms !== null && problem !== '') ? { round, problem } : null
+  }
+
   /** The results of the instances in the route's groups. A release that is only being tried does not count. */
   #resultsOfMembers (route: Route, pools: Pools): readonly TestedInstance[] {
     return this.resultsOf(route, { [targetPool(route)]: instancesOf(route, pools) })
   }
 
-  #isDue ({ key, route }: Test): boolean {
+  #isDue ({ key, route, instance: { round } }: Test): boolean {
     const result = this.#results.get(key)
+    if (round !== undefined && round !== result?.round) return true
     const retryMs = result?.ms === null && admitsByName(route) ? AWAITED_RETRY_MS : RETRY_MS
     return result === undefined || Math.abs(Date.now() - result.at) >= (result.problem === '' ? REPEAT_MS : retryMs)
   }
@@ -171,7 +180,7 @@ export class InstanceTests {
       })
     )
     this.#running.delete(key)
-    this.#results.set(key, { ...result, at: Date.now() })
+    this.#results.set(key, { ...result, round: instance.round, at: Date.now() })
     this.#isSaved = false
     return known === null && result.ms !== null
   }

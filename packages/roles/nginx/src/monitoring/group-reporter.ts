@@ -127,8 +127,9 @@ function reportOf (
   route: GroupedRoute, groups: GroupsReport['groups'], open: ReadonlyMap<string, number>
 ): GroupsReport {
   const instances = route.instances.map(one => {
-    const { instance: { id, node, name = node }, state, problem } = one
-    return [name, { state, problem: problem.slice(0, TEXT_MAX), open: isCounted(route, one) ? open.get(id) ?? 0 : 0 }]
+    const { instance: { id, node, name = node }, state, problem, lastTest } = one
+    const count = isCounted(route, one) ? open.get(id) ?? 0 : 0
+    return [name, { state, problem: problem.slice(0, TEXT_MAX), open: count, ...lastTest && { lastTest } }]
   })
   const { id, version, refusal } = route
   return { id, version, refusal: refusal.slice(0, TEXT_MAX), groups, instances: Object.fromEntries(instances) }

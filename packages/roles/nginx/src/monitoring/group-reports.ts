@@ -20,7 +20,7 @@ export interface Balancing {
   readonly serving: (route: Route) => readonly Instance[]
   /** Whether a route may use an instance at all. */
   readonly isUsable: (route: Route, instance: Instance) => boolean
-  readonly tests: Pick<InstanceTests, 'verdictOf'>
+  readonly tests: Pick<InstanceTests, 'verdictOf' | 'lastTestOf'>
 }
 
 export function instanceStates (
@@ -40,8 +40,10 @@ export function instanceStates (
       (passed.has(key) ? { state: 'ready', problem: '' } : waiting('it has not passed the test of another route'))
   }
   const all = [...balancing.passed[pool] ?? [], ...view.offered[pool] ?? []]
-  return [...new Map(all.map(one => [instanceKey(one), one])).values()]
-    .map(instance => ({ instance, ...stateOf(instance) }))
+  return [...new Map(all.map(one => [instanceKey(one), one])).values()].map(instance => {
+    const lastTest = balancing.tests.lastTestOf(route, instance)
+    return { instance, ...stateOf(instance), ...lastTest && { lastTest } }
+  })
 }
 
 /** A lost node still lists its guests after other guests have got their addresses, so the key also has the name. */

@@ -16,6 +16,8 @@ export interface Instance {
   /** The name and tags by which groups select the instance. They are set only if a route to its service has groups. */
   readonly name?: string
   readonly tags?: readonly string[]
+  /** The round of tests that the deployer asks for, if the instance is a replica. */
+  readonly round?: string
   /** Set for an instance of UDP, which cannot be probed by connecting to it. */
   readonly udp?: true
 }

@@ -6,7 +6,7 @@
  * name, and a route never leads back to a balancer. DNS returns both; on a node that has both, it returns the
  * application.
  */
-import { closedRangeOf, GUEST_KINDS, guestLabel, loggedGuest } from '@hivemind/contracts'
+import { closedRangeOf, GUEST_KINDS, guestLabel, loggedGuest, RETEST_TAG } from '@hivemind/contracts'
 import {
   addressesOf, availabilityOf, ipFamily, type PublishedService, publishedServices, type RoleState,
   SERVICES, serviceAddresses
@@ -28,6 +28,8 @@ export interface Offer {
   /** The name of the instance. It is that of the node, unless a node can have several, as with guests. */
   readonly name: string
   readonly tags: readonly string[]
+  /** The round of tests that the deployer asks for. */
+  readonly round?: string
   readonly host: string
   readonly port: number
   readonly udp: boolean
@@ -44,6 +46,8 @@ export function selectOffers (
   const rows = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(row => [row.origin, row]))
   const isUntaggedBalancer = untaggedBalancerTest({ members, feeds }, config)
   const isForged = forgedReplicaTest(resources)
+  const rounds = new Map(resources.filter(({ kind, tags }) => kind === GUEST_KINDS.guest && RETEST_TAG in tags)
+    .map(({ id, tags }) => [guestLabel(id), tags[RETEST_TAG]]))
   return members.toSorted((one, other) => one.name < other.name ? -1 : 1).flatMap(member => {
     const isBalancer = (service: PublishedService): boolean =>
       service.tags.includes(BALANCER_TAG) || isUntaggedBalancer(service, member)
@@ -60,7 +64,8 @@ export function selectOffers (
         if (host === undefined) return []
         const isOwn = service.address === null || ownsAddress(service, node.addresses, member.id === self.id, rule)
         const refusal = isOwn ? null : closedProblem({ host, port }, rule)
-        return [{ ...offer, name, tags, host, port, state, refusal }]
+        const round = rounds.get(name)
+        return [{ ...offer, name, tags, host, port, state, refusal, ...round && { round } }]
       })
   })
 }

@@ -102,7 +102,10 @@ t.test('each instance of the service has a state, also one that is in no group',
   const passed = { 'service:shop': view.services['service:shop']?.slice(0, 2) ?? [] }
   const states = view.routes.flatMap(one => instanceStates(one, view, {
     passed, serving: route => instancesOf(route, passed), isUsable: () => true,
-    tests: { verdictOf: (_, { name }) => name === 'g3' ? { state: 'failed', problem: 'status 500' } : null }
+    tests: {
+      verdictOf: (_, { name }) => name === 'g3' ? { state: 'failed', problem: 'status 500' } : null,
+      lastTestOf: () => null
+    }
   }))
   t.same(states.map(({ instance, state }) => `${instance.name} ${state}`),
     ['g1 serving', 'g2 ready', 'g3 failed', 'g4 waiting'])
@@ -114,7 +117,7 @@ t.test('a guest of a lost node does not hide the one that has got its address', 
   const offered = { 'service:shop': [...view.offered['service:shop']?.slice(0, 2) ?? [], lost] }
   const states = view.routes.flatMap(one => instanceStates(one, { ...view, offered }, {
     passed: view.services, serving: route => instancesOf(route, view.services), isUsable: () => true,
-    tests: { verdictOf: () => null }
+    tests: { verdictOf: () => null, lastTestOf: () => null }
   }))
   t.same(states.map(({ instance, state }) => `${instance.name} ${state}`),
     ['g1 serving', 'g2 ready', 'g3 ready', 'lost waiting'])

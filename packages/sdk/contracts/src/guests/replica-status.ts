@@ -19,6 +19,21 @@ export const programExit = z.object({
 })
 export type ProgramExit = z.output<typeof programExit>
 
+/**
+ * How the deployer has the tests of a running replica repeated. It tags the replica with the name of a *round*. The
+ * replica's node then runs the health check, each balancer sends the tests of the routes, and all of them report their
+ * results with that name. Nodes of release 0.1.4 ignore the tag.
+ */
+export const RETEST_TAG = 'hivemind-retest'
+
+export const testResult = z.object({
+  /** The value that the tag had when the test began; empty for none. */
+  round: z.string(),
+  /** Why the test has failed; empty if it has passed. */
+  problem: z.string()
+})
+export type TestResult = z.output<typeof testResult>
+
 export const LISTENERS_MAX = 16
 /** Where the program of a replica listens for TCP. Its node reports that until the replica is admitted. */
 export const replicaListeners = z.array(z.object({ host: z.string().max(45), port: z.int() })).max(LISTENERS_MAX)
@@ -46,7 +61,8 @@ const reported = z.object({
   state: z.string(), install: z.int(), run: z.int(), problem: z.string(), young: z.boolean().optional(),
   health: z.enum(['starting', 'healthy', 'unhealthy']).optional(), exit: programExit.optional(),
   restarts: z.int().default(0), calledOff: z.int().optional(), wasHealthy: z.boolean().optional(),
-  allRestarts: z.int().optional(), memoryKills: z.int().optional(), listeners: replicaListeners.optional()
+  allRestarts: z.int().optional(), memoryKills: z.int().optional(), listeners: replicaListeners.optional(),
+  lastCheck: testResult.optional(), writtenCopies: z.array(z.int()).optional()
 })
 
 export interface ObservedReplica {
@@ -65,6 +81,10 @@ export interface ObservedReplica {
   readonly health?: 'starting' | 'healthy' | 'unhealthy' | undefined
   /** Whether its health check has passed since its program last started. */
   readonly wasHealthy?: boolean | undefined
+  /** The result of its latest health check, while the deployer asks for a round of tests. */
+  readonly lastCheck?: TestResult | undefined
+  /** The indexes of those `files` to which it has written. */
+  readonly writtenCopies?: readonly number[] | undefined
   /** The last end of its program since it was told to start, also if it runs again. */
   readonly exit?: ProgramExit | undefined
   /** How often it was started again by its node. Ten minutes without a crash reset it. */
@@ -89,7 +109,9 @@ export function replicaStatus (row: Row, facts: Readonly<Record<string, unknown>
     phase: order.exit?.run === order.run ? 'ended' : phaseOf(lifeOf(row), order, fact, facts !== undefined),
     address: order.networks[0]?.address ?? '', health: fact?.health, exit, restarts: fact?.restarts ?? 0,
     wasHealthy: fact?.wasHealthy, allRestarts: fact?.allRestarts, memoryKills: fact?.memoryKills,
-    problem: fact?.problem || order.problem, ...fact?.listeners && { listeners: fact.listeners }
+    problem: fact?.problem || order.problem, ...fact?.listeners && { listeners: fact.listeners },
+    ...fact?.lastCheck && { lastCheck: fact.lastCheck },
+    ...fact?.writtenCopies && { writtenCopies: fact.writtenCopies }
   }
 }
 

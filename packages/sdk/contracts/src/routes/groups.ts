@@ -4,6 +4,7 @@
  * how well each group answers. Pure.
  */
 import * as z from 'zod'
+import { type TestResult, testResult } from '../guests/replica-status.ts'
 import { publishersOf } from '../topic.ts'
 
 export const ROUTE_GROUPS = { name: 'hivemind-route-groups', kiB: 1_024 } as const
@@ -17,9 +18,11 @@ const STATES = ['failed', 'waiting', 'draining', 'ready', 'serving'] as const
 const count = z.number().min(0)
 /**
  * For an instance that has stopped serving, `open` counts the requests and TCP connections that it still has. For one
- * that serves, it counts the open requests while the route has several groups, and is otherwise 0.
+ * that serves, it counts the open requests while the route has several groups, and is otherwise 0. `lastTest` is
+ * set if the latest test has failed, or belongs to a round.
  */
-const instanceReport = z.object({ state: z.enum(STATES), problem: z.string(), open: count })
+const instanceReport =
+  z.object({ state: z.enum(STATES), problem: z.string(), open: count, lastTest: testResult.optional() })
 /** Every attempt counts, so errors that a retry has hidden are included. The times are those of good answers. */
 const groupFigures = z.object({ requests: count, errors: count, medianMs: count.nullable(), p90Ms: count.nullable() })
 const routeFact = z.object({ version: z.int(), refusal: z.string(), groups: z.record(z.string(), groupFigures) })
@@ -57,6 +60,8 @@ export interface RouteStatus {
   readonly refusal: string
   /** The worst state that any balancer reports for an instance, and the sum of its open requests. */
   readonly instance: (name: string) => InstanceReport
+  /** The latest test of an instance on each balancer that reports one. */
+  readonly lastTests: (name: string) => readonly TestResult[]
   /** The figures of the last 60 seconds in which the group had requests. */
   readonly group: (name: string) => GroupFigures
 }
@@ -80,6 +85,8 @@ export function routeStatusOf (
       const report = instanceReport.safeParse(facts[`${factName(id)}/${name}`]).data ?? NOT_OFFERED
       return { ...report, problem: report.problem === '' ? '' : `balancer ${node}: ${report.problem}` }
     })),
+    lastTests: name =>
+      serving.flatMap(({ facts }) => instanceReport.safeParse(facts[`${factName(id)}/${name}`]).data?.lastTest ?? []),
     group: name => combine(serving.flatMap(({ route }) =>
       route !== undefined && Object.hasOwn(route.groups, name) ? route.groups[name] ?? [] : []))
   }

@@ -43,9 +43,13 @@ function withoutRuntime ({ spec: { runtime, ...spec }, ...service }: ProjectServ
     `not know (${refused.join(', ')}); upgrade all nodes, and run: hivemind upgrade finish`))
 }
 
+const declinesKey = (error: unknown, key: string): boolean =>
+  error instanceof HivemindError && new RegExp(`Unrecognized key.*"${key}"`).test(error.message)
+
 /**
  * Ask `app-apply`. A deployer of release 0.1.3 declines `safeguards` and `commit`, and is asked without them. Its
- * answer tells that, and no capability, so that the safeguards hold as soon as the deployer's node is upgraded.
+ * answer tells that, and no capability, so that the safeguards hold as soon as the deployer's node is upgraded. One of
+ * release 0.1.4 declines `project` in the same way.
  *
  * @throws {HivemindError} HIVE_CLI_REFUSED if that deployer would drop a volume which the file keeps by its `name`
  */
@@ -53,7 +57,9 @@ export async function askToApply (context: Context, request: ApplyRequest, optio
   try {
     return await askDeployer(context, 'app-apply', request, options)
   } catch (error) {
-    if (!(error instanceof HivemindError && /Unrecognized key.*"safeguards"/.test(error.message))) throw error
+    const { project, ...others } = request
+    if (project !== undefined && declinesKey(error, 'project')) return await askToApply(context, others, options)
+    if (!declinesKey(error, 'safeguards')) throw error
   }
   const { safeguards: { volumeAliases = {}, unset = [] } = {}, commit: _commit, ...known } = request
   if (Object.keys(volumeAliases).length > 0) {

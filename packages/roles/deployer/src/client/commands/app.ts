@@ -11,23 +11,23 @@ import { confirmOnTerminal } from '@hivemind/command/input'
 import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import { DEPLOYER, type Plan } from '@hivemind/contracts'
+import { announceOrder } from '../cluster/announcements.ts'
 import { askDeployer, fetchStatus } from '../cluster/requests.ts'
 import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
 
 const POLL_MS = 250
 const NAME = { name: 'NAME', about: 'Name of the application.' } as const
-const options = { ...followOptions, 'dry-run': checkOption, reason: reasonOption } as const
+const options = { ...followOptions, yes: yesOption, 'dry-run': checkOption, reason: reasonOption } as const
 
 const orderCommand = (verb: string) =>
   ({ name: `app ${verb}`, role: DEPLOYER, permission: shippedPermission(DEPLOYER, `app-${verb}`), options })
 
-async function order (
-  context: Context, ask: string, input: object, given: Values<typeof options>, follow = followRollout
-): Promise<ExitCode> {
+async function order (context: Context, ask: string, input: object, given: Values<typeof options>): Promise<ExitCode> {
   const dryRun = given['dry-run']
+  if (!dryRun) await announceOrder(context, ask, input, given.yes)
   const plan = await askDeployer<Plan>(context, ask, input, { dryRun, ...reasonOf(given.reason) })
-  if (!dryRun) return await follow(context, plan, { ...given, mayBeCanary: ask === 'app-scale' })
-  showPlan(context, plan)
+  if (!dryRun) return await followRollout(context, plan, { ...given, mayBeCanary: ask === 'app-scale' })
+  await showPlan(context, plan)
   return plan.refusals.length === 0 ? EXIT.ok : EXIT.conflict
 }
 
@@ -88,11 +88,12 @@ export const appRemove = defineCommand({
   details: 'Only a preview, which was created with --expires, is deleted with the volumes that it has created.',
   examples: ['hivemind app remove shop'],
   operands: [NAME],
-  options: { ...options, yes: yesOption },
   async run ({ operands: [name = ''], options }, context) {
-    if (!options['dry-run'])
-      await confirmOnTerminal(context, options.yes, name, `stop and remove the application ${name}`)
-    return await order(context, 'app-remove', { name }, options, followRemoval)
+    if (options['dry-run']) return await order(context, 'app-remove', { name }, options)
+    await announceOrder(context, 'app-remove', { name }, true)
+    await confirmOnTerminal(context, options.yes, name, `stop and remove the application ${name}`)
+    const plan = await askDeployer<Plan>(context, 'app-remove', { name }, reasonOf(options.reason))
+    return await followRemoval(context, plan, options)
   }
 })
 

@@ -8,11 +8,11 @@
 import { EXIT } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
 import type { CoreServices } from '@hivemind/command/clients'
-import { canAsk, confirm } from '@hivemind/command/input'
-import { printable, reasonOption } from '@hivemind/command/output'
+import { reasonOption } from '@hivemind/command/output'
 import { askWarnings, withRetries } from '@hivemind/command/roles'
 import type { Project } from '@hivemind/compose'
 import { type ApplyRequest, DEPLOYER, exposuresOf, NOTHING_TO_SHADOW, needsAdmin, type Plan } from '@hivemind/contracts'
+import { announcePlan } from '../cluster/announcements.ts'
 import { backupWarnings } from '../cluster/backup-warnings.ts'
 import { askToApply } from '../cluster/compat.ts'
 import {
@@ -23,7 +23,7 @@ import { withTemplates } from '../cluster/stored-variables.ts'
 import { BUILDERS, installedBuilders } from '../images/builder-choice.ts'
 import { findImages, pullOption } from '../images/project-images.ts'
 import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
-import { findCommit } from './commit.ts'
+import { findCommit, identifyProject } from './commit.ts'
 import { composeOptions, findConfiguration, pruneOption, readComposeProject } from './compose-files.ts'
 import {
   canaryOption, emptyOption, expiresOption, parseCanary, parseLifetime, shadowOf, shadowOptions
@@ -53,7 +53,7 @@ export const applyCommand = (core: CoreServices) => defineCommand({
       kind: 'text', value: 'PROGRAM', choices: BUILDERS,
       about: 'Program that builds images. By default the one that has built them before, or else a working docker, podman or buildah.'
     },
-    yes: { kind: 'flag', short: 'y', about: 'Ask nothing: enable roles, delete data outside volumes, and prune.' },
+    yes: { kind: 'flag', short: 'y', about: 'Ask nothing: enable roles, interrupt services, delete data outside volumes, and prune.' },
     'agree-terms': { kind: 'flag', about: 'Enable certificates for HTTPS, and accept the terms of Let\'s Encrypt.' },
     ...followOptions, prune: pruneOption, reason: reasonOption
   },
@@ -72,7 +72,7 @@ export const applyCommand = (core: CoreServices) => defineCommand({
     if (code !== EXIT.ok) return code
     const { project: sent, templating } = await withTemplates(context, project)
     const images = await findImages(context, sent, options.pull)
-    const terms = { ...strategy, templating, safeguards: safeguardsOf(project, options.empty) }
+    const terms = { ...strategy, templating, ...await safeguardsOf(context, project, options.empty) }
     const warnings = options.expires === undefined ? await backupWarnings(context, project) : []
     // The dry run comes before the builds, so that a refusal costs no time. Its version goes into the order, which
     // then cannot overwrite a release that somebody else orders during the builds.
@@ -81,7 +81,8 @@ export const applyCommand = (core: CoreServices) => defineCommand({
     const commit = await findCommit(project.directory, context.io.env)
     await images.provide(context, options.builder)
     const request = { application: images.application, hashes: images.hashes, ...terms, version: tried.version }
-    await confirmLosses(context, request, options.yes)
+    // Only now is it known which images have changed.
+    await announcePlan(context, await dryRunOrder(context, request), options.yes)
     const plan = await sendOrder(context, { ...request, commit }, options.reason)
     const notes = [...await projectNotes(project), ...images.notes, ...plan.notes]
     const wait = options.wait + 1_000 * (shadow?.seconds ?? 0)
@@ -96,22 +97,19 @@ export const applyCommand = (core: CoreServices) => defineCommand({
 const projectNotes = async ({ notes }: Project): Promise<readonly string[]> =>
   (await import('@hivemind/compose')).formatNotes(notes)
 
-const safeguardsOf = (
-  { volumeAliases, variables, unset }: Project, empty: readonly string[] = []
-): ApplyRequest['safeguards'] => ({ volumeAliases, variables, unset, empty: [...empty] })
+async function safeguardsOf (
+  { io }: Context, project: Project, empty: readonly string[] = []
+): Promise<Pick<ApplyRequest, 'safeguards' | 'project'>> {
+  const { volumeAliases, variables, unset } = project
+  const safeguards = { volumeAliases, variables, unset, empty: [...empty] }
+  return { safeguards, project: await identifyProject(project, io.env) }
+}
 
 const withWarnings = (plan: Plan, more: readonly string[]): Plan =>
   ({ ...plan, warnings: [...plan.warnings ?? [], ...more] })
 
 const dryRunOrder = async (context: Context, request: ApplyRequest): Promise<Plan> =>
   await withRetries(context, NOT_ORDERED, async () => await askToApply(context, request, { dryRun: true }))
-
-/** On a terminal, ask before an order deletes data. A script gets the warning of the plan. */
-async function confirmLosses (context: Context, request: ApplyRequest, yes: boolean): Promise<void> {
-  if (yes || !canAsk(context)) return
-  const { app, losses = [] } = await dryRunOrder(context, request)
-  if (losses.length > 0) await confirm(context, false, app, `delete ${printable(losses.join('; and '))}`)
-}
 
 /** Order the release. The deployer accepts the request only at its `version`, so a repetition is harmless. */
 async function sendOrder (
@@ -152,7 +150,7 @@ export const planCommand = (core: CoreServices) => defineCommand({
       canaryPercent: parseCanary(options.canary), shadow, expiresSeconds: parseLifetime(options.expires)
     }
     const project = await readComposeProject(context, options)
-    const terms = { ...strategy, safeguards: safeguardsOf(project, options.empty) }
+    const terms = { ...strategy, ...await safeguardsOf(context, project, options.empty) }
     const missing = await findMissingRoles(context, project.services)
     const found = missing.some(({ name }) => name === DEPLOYER)
       ? { ...firstPlan(project), refusals: shadow === undefined ? [] : [NOTHING_TO_SHADOW] }
@@ -161,7 +159,7 @@ export const planCommand = (core: CoreServices) => defineCommand({
       .map(({ cause, remedy }) => `${cause}. ${remedy}`)
     const notes = [...(await projectNotes(project)), ...found.notes, ...advice, ...missing.map(roleNote)]
     const warnings = options.expires === undefined ? await backupWarnings(context, project) : []
-    showPlan(context, withWarnings({ ...found, notes }, warnings))
+    await showPlan(context, withWarnings({ ...found, notes }, warnings))
     return found.refusals.length === 0 ? EXIT.ok : EXIT.conflict
   }
 })

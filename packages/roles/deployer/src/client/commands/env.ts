@@ -7,6 +7,7 @@ import { ageText, checkOption, printable, reasonOf, reasonOption, renderTable } 
 import { type EnvSetRequest, referencesIn, storedName, type VariablesPlan } from '@hivemind/contracts'
 import { NO_STORED_VARIABLES } from '../../compat.ts'
 import { listed, someOf } from '../../lists.ts'
+import { announceOrder } from '../cluster/announcements.ts'
 import { enableRoles } from '../cluster/needed-roles.ts'
 import { askDeployer } from '../cluster/requests.ts'
 import { fetchStoredNames, fetchVariables, storesVariables } from '../cluster/stored-variables.ts'
@@ -22,7 +23,7 @@ const options = {
   yes: {
     kind: 'flag',
     short: 'y',
-    about: 'With set: enable the roles for applications on a new cluster without asking.'
+    about: 'Ask nothing: interrupt services, and enable the roles for applications on a new cluster.'
   },
   ...followOptions,
   'dry-run': checkOption,
@@ -120,6 +121,10 @@ async function readFile (context: Context, app: string, file: string): Promise<E
   return [...values].map(([name, value]) => ({ name, value }))
 }
 
+const formerValueWarning = ({ app, variables }: VariablesPlan): string =>
+  `${app} keeps the former value of ${someOf(variables)}; if you have changed it elsewhere too, such as a password ` +
+  'in a database, change it back there'
+
 async function order (
   context: Context, verb: 'set' | 'unset', input: { readonly name: string, readonly variables: readonly unknown[] },
   given: Values<typeof options>
@@ -127,15 +132,20 @@ async function order (
   if (await storesVariables(context) === false)
     throw new HivemindError(errorOf('HIVE_CLI_REFUSED', NO_STORED_VARIABLES))
   const dryRun = given['dry-run']
+  if (!dryRun) await announceOrder(context, `app-env-${verb}`, input, given.yes)
   const plan = await askDeployer<VariablesPlan>(context, `app-env-${verb}`, input, {
     dryRun,
     ...reasonOf(given.reason)
   })
   if (dryRun) {
-    showPlan(context, plan)
+    await showPlan(context, plan)
     return plan.refusals.length === 0 ? EXIT.ok : EXIT.conflict
   }
-  if (plan.changed) return await followRollout(context, plan, given)
+  if (plan.changed) {
+    const code = await followRollout(context, plan, given)
+    if (code !== EXIT.ok) context.progress.print(printable(`warning: ${formerValueWarning(plan)}`))
+    return code
+  }
   const { app, variables, notes, warnings = [] } = plan
   context.output.show({
     kind: 'ApplicationPlan', item: plan,

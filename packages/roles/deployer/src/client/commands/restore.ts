@@ -21,7 +21,7 @@ import { formatSize } from '@hivemind/system'
 import { chosenBackup } from '../cluster/release-backup.ts'
 import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
 import { applicationNameOf } from '../names.ts'
-import { planText } from '../rollout/result.ts'
+import { failingDependents, planText } from '../rollout/result.ts'
 import { fileOptions, restoreFiles } from './restore-files.ts'
 
 const ASK = 'app-restore'
@@ -183,7 +183,7 @@ function waitingFor ({ restore: { stranded } }: RestorePlan, { restore, services
   if (restore !== undefined && restore.phase !== 'done') return restoreText(restore)
   const late = services.find(
     one => one.state !== 'finished' && one.ready < one.wanted && !stranded.includes(one.service)
-  )
+  ) ?? services.find(({ retest }) => retest === 'testing')
   if (late !== undefined) return `${late.service}: ${late.note || 'it starts'}`
   const isAdmitted = services.every(one => one.state !== 'starting' || stranded.includes(one.service))
   return isAdmitted && (state === 'settled' || state === 'incomplete') ? null : 'waiting for its services'
@@ -225,7 +225,11 @@ async function followRestore (
     if (failed !== undefined)
       return { ...restoreResult('failed', failed.reason), lastLines: await lastLinesOf(context, failed.replica) }
     const wait = waitingFor(plan, status)
-    if (wait === null) return restoreResult('restored')
+    if (wait === null) {
+      const failing = failingDependents(status)
+      if (failing !== '') context.progress.print(`warning: ${printable(failing)}`)
+      return restoreResult('restored')
+    }
     if (isStalled(status.restore.obstacle, nowMs)) return restoreResult('stalled', wait)
     if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return restoreResult('failed', wait)
     if (status.restore.phase === 'done' && isLate(wait, nowMs) && !isAdvised) {

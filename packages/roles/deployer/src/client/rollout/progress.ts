@@ -8,6 +8,7 @@ import { type Context, errorOf, pause, throwIfInterrupted } from '@hivemind/comm
 import { formatDuration, printable } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import type { AppStatus, Plan, ServiceStatus } from '@hivemind/contracts'
+import { announcePlan } from '../cluster/announcements.ts'
 import { fetchStatus, lastLinesOf } from '../cluster/requests.ts'
 import { dataChangesOf } from './data-changes.ts'
 import { isSuccess, plainResult, planText, type RolloutResult, resultOf, rolloutText } from './result.ts'
@@ -28,8 +29,9 @@ export interface FollowOptions {
   readonly mayBeCanary?: boolean
 }
 
-export function showPlan ({ output }: Context, plan: Plan): void {
-  output.show({ kind: 'ApplicationPlan', item: plan, text: style => planText(plan, style) })
+export async function showPlan (context: Context, plan: Plan): Promise<void> {
+  context.output.show({ kind: 'ApplicationPlan', item: plan, text: style => planText(plan, style) })
+  await announcePlan(context, plan, true)
 }
 
 /** Print the plan of an accepted order, then the progress and result of its rollout. @returns ok if it succeeded */

@@ -59,10 +59,13 @@ function outcomeOf ({ release, version, services }: Plan, status: AppStatus): Ro
   if (state === 'canary') return status.services.some(lacksReplicas) ? null : plainResult('canary', serving)
   const isShrinking = services.some(({ service, action }) => action === 'scale' && hasSurplus(service, status))
   const isSettled = state === 'settled' || (state === 'shadow' && !status.services.some(lacksReplicas))
-  if (serving !== release || isShrinking) return null
-  if (isSettled) return plainResult('serving', serving)
+  if (serving !== release || isShrinking || status.services.some(({ retest }) => retest === 'testing')) return null
+  if (isSettled) return { ...plainResult('serving', serving), reason: failingDependents(status) }
   return state === 'incomplete' ? incompleteResult(services, status) : null
 }
+
+export const failingDependents = ({ services }: Pick<AppStatus, 'services'>): string => services
+  .flatMap(({ service, retest, note }) => retest === 'failed' ? `${service} does not work: ${note}` : []).join('; ')
 
 /** An order has succeeded if only services that it did not change lack replicas, as when their node is off. */
 function incompleteResult (changes: Plan['services'], { services, serving }: AppStatus): RolloutResult | null {
@@ -93,7 +96,7 @@ const PAINTS: Readonly<Record<ServiceChange['action'], Paint>> =
   { add: 'green', change: 'yellow', scale: 'yellow', run: 'yellow', keep: 'dim', remove: 'red' }
 
 export function planText (plan: Plan, style: Style): string {
-  const { app, release, changed, services, exposed, needsAdmin, refusals, notes, losses = [], warnings = [] } = plan
+  const { app, release, changed, services, exposed, needsAdmin, refusals, notes, warnings = [] } = plan
   const columns = ['SERVICE', 'ACTION', 'REPLICAS', 'CHANGES'].map(title => ({ title }))
   const rows = services.map(({ service, action, replicas, changes }) =>
     [service, { text: action, paint: PAINTS[action] }, replicas, changes.join(', ')])
@@ -105,7 +108,7 @@ export function planText (plan: Plan, style: Style): string {
     ...lines('exposed', 'bold', exposed.map(({ at, service, port, to }) =>
       `${at} ${sign(style, 'arrow')} ${service}:${port}, to ${to}`)),
     ...lines('note', 'dim', notes),
-    ...lines('warning', 'yellow', [...losses.map(loss => `this deletes ${loss}`), ...warnings]),
+    ...lines('warning', 'yellow', warnings),
     ...lines('needs an admin', 'yellow', needsAdmin),
     ...lines('refused', 'red', refusals)
   ].join('\n')

@@ -70,6 +70,19 @@ export const LIMITS_MS = {
   gate: 180_000,
   /** How long a replica may fail the test of its route. */
   wrongAnswer: 10_000,
+  /** The tests of a replica whose peers have changed. Each time counts from the beginning of a round. */
+  retest: {
+    /** How long the nodes may take to answer. Those of release 0.1.4 never do. */
+    answer: 35_000,
+    /** How long it may fail before its restart, if a peer has a new address. */
+    newAddress: 3_000,
+    /** The same if none has, and how long it may fail before that is reported. */
+    reconnect: 20_000,
+    /** How long it may fail after its restart until the release fails. A peer without a check may still be starting. */
+    blame: 60_000,
+    /** How long a rollout waits for the former replicas of the peers to end. */
+    formerPeers: 25_000
+  },
   /** How long a replica must run after a crash before it counts as working. */
   steady: 5_000,
   /** How long other containers may still resolve the name of a service to a replica that was withdrawn. */
@@ -83,6 +96,8 @@ export const LIMITS_MS = {
   snapshot: 30_000,
   /** How long a rollout waits for a balancer to load a route. */
   balancer: 15_000,
+  /** How long replaced replicas keep running for a balancer whose agent has gone away, as it does for a restart. */
+  absentBalancer: 60_000,
   /** The shortest and the longest time for which a new release is watched for errors. */
   watchLeast: 5_000,
   watchMost: 45_000,

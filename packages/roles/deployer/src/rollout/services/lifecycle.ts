@@ -47,6 +47,7 @@ export function endStateOf (replica: Replica, fallback: ServiceVersion | undefin
   if (row.name === rollout.record?.failure?.replica) return 'stopped'
   if (replica.isJob && replica.hasRun && replica.release === rollout.release) return 'stopped'
   if (revision !== fallback?.revision || rollout.target.get(fallback.name)?.revision === revision) return 'removed'
+  if (rollout.record?.isWatchOver === true) return 'stopped'
   // The fallback stays until the new release has passed, so that a rollback is quick. It keeps running if a route can
   // keep work away from it, or if other old replicas still use its address.
   const hasRoute = ingressesOf(rollout.name, fallback).some(({ isHttp }) => isHttp)
@@ -93,6 +94,13 @@ export function nodeLossCause (replica: Replica, rollout: RolloutState): Cause {
 const sendsTo = ({ definition }: ResourceRow, instance: string): boolean =>
   listOf<RouteGroup>(definition['groups']).some(({ weight, instances }) => weight > 0 && instances?.includes(instance))
 
+const hasInstances = ({ definition }: ResourceRow): boolean =>
+  listOf<RouteGroup>(definition['groups']).some(({ instances = [] }) => instances.length > 0)
+
+/** Whether the agent of a balancer has gone away so recently that it may only be restarting. */
+export const awaitsBalancer = ({ snapshot, clock }: Pick<RolloutState, 'snapshot' | 'clock'>): boolean =>
+  snapshot.absentBalancers.map(({ id }) => clock.hasLasted(`absent ${id}`, LIMITS_MS.absentBalancer)).includes(false)
+
 /**
  * Whether a withdrawn replica can stop without failing a request: no route lists it, cached lookups of its name have
  * expired, and its open requests have ended or have had their grace period.
@@ -107,6 +115,8 @@ function isDrained (replica: Replica, rollout: RolloutState): boolean {
   if (phase !== 'running' && phase !== 'unknown') return true
   const areNamesGone = rollout.clock.hasLasted(`withdrawn ${row.id}`, LIMITS_MS.names)
   if (!areLoaded(routes, rollout)) return false
+  // nginx runs on without its agent, and knows nothing of the successors.
+  if (phase === 'running' && routes.some(hasInstances) && awaitsBalancer(rollout)) return false
   const isBusy = routes.map(route => rollout.snapshot.routeStatus(route).instance(instance))
     .some(({ state, open }) => state === 'serving' || open > 0)
   const graceMs = (version?.spec.container.stopSeconds ?? 0) * 1_000

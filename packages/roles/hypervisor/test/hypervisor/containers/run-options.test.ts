@@ -1,7 +1,7 @@
 /** The options that containers share with `docker run`, their health, and what `placement` shows of them. */
 import t, { type Test } from 'tap'
 import {
-  afterCheck, effectiveCheck, postponeIfEarly, STARTING, servedPorts
+  afterCheck, effectiveCheck, newRound, nextCheckMs, postponeIfEarly, roundAfterCheck, STARTING, servedPorts
 } from '../../../src/hypervisor/drivers/container/health/rules.ts'
 import { UsageHistory, UsageMeter } from '../../../src/hypervisor/guests/usage-meter.ts'
 import { factName } from '../../../src/shared/facts.ts'
@@ -103,6 +103,14 @@ t.test('a check waits for an open port or for its interval, and does not count d
   t.equal(afterCheck(waiting, check, 'failed', 21_000).state, 'starting', 'the real server may refuse at first')
   t.equal(afterCheck(waiting, check, '', 300_000, true).state, 'healthy', 'the wait has an end')
   t.same(servedPorts(['80/tcp', '81', '53/udp', 'x', '0'], { services: [{ name: 'web', port: 82 }] }), [80, 81, 82])
+})
+
+t.test('a round of tests brings a check at once, and a limited number of them while it fails', async t => {
+  const healthy = { ...STARTING, state: 'healthy', nextMs: 30_000 } as const
+  const failed = (checks: number) => roundAfterCheck({ ...newRound('a'), checks }, 'failed', 100)
+  const rounds = [undefined, newRound('a'), roundAfterCheck(newRound('a'), '', 100), failed(0), failed(29)]
+  t.same(rounds.map(round => nextCheckMs(healthy, round)), [30_000, 0, 30_000, 2_100, 30_000])
+  t.equal(nextCheckMs({ ...STARTING, nextMs: 500 }, newRound('a')), 500)
 })
 
 t.test('the published usage changes seldom, and not at all while it is about the same', async t => {

@@ -1,8 +1,10 @@
 /** The driver `container`: runs containers with runc. See docs/how-to/containers.md. */
+
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { join } from 'node:path'
+import { RETEST_TAG } from '@hivemind/contracts'
 import { statOf } from '@hivemind/system'
 import { signalNumber } from '../../../shared/run-options.ts'
 import { isJob, isReplica } from '../../../shared/vm.ts'
@@ -25,6 +27,7 @@ import { prepareReplica } from './mounts/replica.ts'
 import { createDisk, imageHashOf, imagesOfContainers, lowerOf, mayBeMounted, unmount } from './mounts/root.ts'
 import { leaveSharedDisk, sharedDiskStatus } from './mounts/shared-disks.ts'
 import { ROOT_FILE } from './mounts/volumes.ts'
+import { writtenCopiesOf } from './mounts/written-copies.ts'
 import { dial } from './network/dial.ts'
 import { attachLinks, findNamespace, hasLostOwner, redirectResolver } from './network/namespace.ts'
 import { findProblem } from './node-check.ts'
@@ -205,10 +208,14 @@ function runningStatus (place: GuestPlace, last: RunRecord): Process {
   const { startedAt, exit } = last
   // Run 0 matches no order, so a container that has lost its network is restarted. A job is never restarted.
   const run = hasLostOwner(last) && !isJob(place.vm) ? 0 : last.run
-  const { program: health, ...problem } = healthChecks.poll(place, last)
+  const { program: health, ...problem } = healthChecks.poll(place, last, place.vm.tags[RETEST_TAG])
   if (isForClient(place)) endIfAbandoned(last)
   const young = !isForClient(place) && Math.abs(Date.now() - startedAt) < YOUNG_MS
-  const program = { ...health, ...young && { young }, ...exit && { exit }, ...restartsOf(last) }
+  const writtenCopies = writtenCopiesOf(place)
+  const program = {
+    ...health, ...young && { young }, ...exit && { exit }, ...restartsOf(last),
+    ...writtenCopies.length > 0 && { writtenCopies }
+  }
   return { ...NONE, process: 'running', run, ...problem, program }
 }
 

@@ -11,7 +11,10 @@ import { execute } from '../exec/exec.ts'
 import { failedCheckOf } from '../output.ts'
 import { type Check, type RunRecord, readRun, writeRun } from '../run-record.ts'
 import { CheckShell } from './check-shell.ts'
-import { afterCheck, type Health, isRoutine, postponeIfEarly, STARTING, type Stage } from './rules.ts'
+import {
+  afterCheck, type Health, isRoutine, newRound, nextCheckMs, postponeIfEarly, type Round, roundAfterCheck, STARTING,
+  type Stage
+} from './rules.ts'
 import { stageOf, takesConnections } from './stage.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
@@ -29,6 +32,7 @@ interface Watched {
   health: Health
   wasHealthy: boolean
   isChecking: boolean
+  round?: Round | undefined
   readonly check: Check
   /** `unfit` once a new shell has failed its first check: the image may have none, or the check may not work in it. */
   shell: CheckShell | 'none' | 'unfit'
@@ -42,8 +46,13 @@ interface Result { readonly failure: string, readonly output: string }
 export class HealthChecks {
   readonly #watched = new Map<string, Watched>()
 
-  /** Begin a check if one is due. @returns what is known so far about a container that runs */
-  poll (place: Place, run: RunRecord): Pick<Process, 'problem' | 'program'> {
+  /**
+   * Begin a check if one is due.
+   *
+   * @param roundName - the round of tests that the deployer asks for
+   * @returns what is known so far about a container that runs
+   */
+  poll (place: Place, run: RunRecord, roundName?: string): Pick<Process, 'problem' | 'program'> {
     const { check, startedAt, health: noted, wasHealthy = false, isAsked } = run
     if (check === undefined) return {}
     let watched = this.#watched.get(place.directory)
@@ -61,18 +70,22 @@ export class HealthChecks {
       }
       this.#watched.set(place.directory, watched)
     }
-    const { zeroMs, isChecking, health: { state, failure, nextMs } } = watched
+    if (watched.round?.name !== roundName) watched.round = roundName === undefined ? undefined : newRound(roundName)
+    const { zeroMs, isChecking, round, health: { state, failure } } = watched
+    const nextMs = nextCheckMs(watched.health, round)
     if (!isChecking && !isAsked && performance.now() - zeroMs >= nextMs) void this.#check(place, run, watched)
     const problem = `its health check fails${failure && `: ${failure}`}`
-    const program = { health: state, ...watched.wasHealthy && { wasHealthy: true } }
+    const lastCheck = round !== undefined && round.checks > 0 && { round: round.name, problem: round.failure }
+    const program = { health: state, ...watched.wasHealthy && { wasHealthy: true }, ...lastCheck && { lastCheck } }
     return { program, ...state === 'unhealthy' && { problem } }
   }
 
   /** Time until a check is due, or may have ended; undefined if there is no hurry. */
   nextLookMs ({ directory }: Place): number | undefined {
     const watched = this.#watched.get(directory)
-    if (watched === undefined || (watched.isChecking && isRoutine(watched.health, watched.check))) return undefined
-    const dueMs = watched.zeroMs + watched.health.nextMs - performance.now()
+    if (watched === undefined) return undefined
+    if (watched.isChecking && watched.round === undefined && isRoutine(watched.health, watched.check)) return undefined
+    const dueMs = watched.zeroMs + nextCheckMs(watched.health, watched.round) - performance.now()
     return watched.isChecking || dueMs <= 0 ? CHECKING_MS : Math.ceil(dueMs) + 1 // Timers may fire a little early.
   }
 
@@ -84,7 +97,8 @@ export class HealthChecks {
   }
 
   async #check (place: Place, { pid, ports }: RunRecord, watched: Watched): Promise<void> {
-    const { check } = watched
+    const { check, round } = watched
+    const isExtra = performance.now() - watched.zeroMs < watched.health.nextMs
     const findStage = (): Stage =>
       ports === undefined || watched.health.state === 'healthy' ? 'serving' : stageOf(pid, ports)
     const stage = findStage()
@@ -98,7 +112,10 @@ export class HealthChecks {
       .catch((error: Error) => ({ failure: error.message, output: '' }))
     // A temporary server may have begun or ended during the check.
     const isInitializing = failure === '' && [stage, findStage()].includes('initializing')
-    watched.health = afterCheck(watched.health, check, failure, performance.now() - watched.zeroMs, isInitializing)
+    const atMs = performance.now() - watched.zeroMs
+    if (round !== undefined && round === watched.round) watched.round = roundAfterCheck(round, failure, atMs)
+    // Extra checks must not use up the retries sooner than the interval allows.
+    if (!isExtra || failure === '') watched.health = afterCheck(watched.health, check, failure, atMs, isInitializing)
     watched.wasHealthy ||= watched.health.state === 'healthy'
     watched.isChecking = false
     // Save the state, so that a healthy container is not `starting` again after a restart of the role.

@@ -97,3 +97,27 @@ export function afterCheck (
     nextMs: atMs + (state === 'starting' ? STARTING_MS : intervalMs)
   }
 }
+
+/** A check that fails in a round is repeated soon, but not for ever: each one takes runc a lot of CPU time. */
+const ROUND = { retryMs: 2_000, checksMax: 30 } as const
+
+/** The checks of a round that the deployer has asked for. */
+export interface Round {
+  readonly name: string
+  readonly checks: number
+  /** Why the latest one has failed; empty if it has passed. */
+  readonly failure: string
+  /** When an extra check is due. */
+  readonly nextMs: number
+}
+
+export const newRound = (name: string): Round => ({ name, checks: 0, failure: '', nextMs: 0 })
+
+export const roundAfterCheck = ({ name, checks }: Round, failure: string, atMs: number): Round => ({
+  name, failure, checks: checks + 1,
+  nextMs: failure === '' || checks + 1 >= ROUND.checksMax ? Infinity : atMs + ROUND.retryMs
+})
+
+/** When the next check is due. A starting container keeps its own schedule, which knows when it is too early. */
+export const nextCheckMs = ({ state, nextMs }: Health, round: Round | undefined): number =>
+  round === undefined || state === 'starting' ? nextMs : Math.min(nextMs, round.nextMs)

@@ -1,0 +1,68 @@
+/** The service that an order takes away. Each line completes "this ...". Pure. */
+import { exposuresOf } from '@hivemind/contracts'
+import { listed, someOf } from '../../lists.ts'
+import { stopsForVolumes } from '../../rollout/services/volumes.ts'
+import {
+  inStartOrder, type NamedSpec, predecessorsOf, type ServiceVersion, sharesNetwork
+} from '../../state/applications.ts'
+import type { ScaledService } from '../../state/history.ts'
+import type { Snapshot } from '../../state/snapshot.ts'
+import type { Draft } from '../draft.ts'
+
+const runs = ({ spec, replicas }: ScaledService): boolean => !spec.job && replicas > 0
+
+/** The running services that depend on one of these, directly or through others. */
+export function dependentsOf (names: readonly string[], services: readonly ScaledService[]): readonly ScaledService[] {
+  const affected = new Set(names)
+  const dependents: ScaledService[] = []
+  for (const one of inStartOrder(services)) {
+    if (affected.has(one.name) || !one.spec.dependsOn.some(({ service }) => affected.has(service))) continue
+    affected.add(one.name)
+    if (runs(one)) dependents.push(one)
+  }
+  return dependents
+}
+
+const namesOf = (services: readonly NamedSpec[]): string[] => services.map(({ name }) => name)
+
+const shareVolume = (one: NamedSpec, other: NamedSpec): boolean =>
+  one.spec.volumes.some(({ name }) => other.spec.volumes.some(volume => volume.name === name))
+
+/** @param present - the services that may run now: those of the release that serves, and of the one on trial */
+export function releaseInterruptions (
+  app: string, { services, removed }: Draft, present: readonly ServiceVersion[], snapshot: Snapshot
+): string[] {
+  const after = services.map(one => ({ ...one, replicas: one.change.replicas }))
+  const updates = after.filter(runs).flatMap(one => {
+    const replaced = predecessorsOf(one.name, present, after)
+      .filter(old => runs(old) && old.number !== one.keeps && (old.name === one.name || shareVolume(old, one)))
+    const stopsFirst =
+      replaced.some(({ spec }) => stopsForVolumes(spec, one.spec) || [spec, one.spec].some(sharesNetwork))
+    return replaced.length === 0 ? [] : { ...one, stopsFirst }
+  })
+  return [
+    ...updates.filter(({ stopsFirst }) => stopsFirst).map(({ name }) => [
+      `interrupts ${app}/${name}, which stops before it starts again`,
+      ...listed('and what depends on it', namesOf(dependentsOf([name], after)))
+    ].join(', ')),
+    ...stopInterruptions(app, present, after),
+    ...listed(`stops and removes these services of ${app}`, namesOf(removed.filter(runs))),
+    ...balancerInterruptions(app, updates.filter(({ stopsFirst }) => !stopsFirst), snapshot)
+  ]
+}
+
+/** The order names a service that it scales to 0, but not the services that need it. */
+export function stopInterruptions (
+  app: string, before: readonly ScaledService[], after: readonly ScaledService[]
+): string[] {
+  const running = new Set(namesOf(before.filter(runs)))
+  return after.filter(({ name, replicas }) => replicas === 0 && running.has(name)).flatMap(({ name }) =>
+    listed(`stops ${app}/${name}, and so interrupts what depends on it`, namesOf(dependentsOf([name], after))))
+}
+
+/** nginx runs on without its agent, and sends its requests to the replicas that it has last heard of. */
+function balancerInterruptions (app: string, replaced: readonly NamedSpec[], { absentBalancers }: Snapshot): string[] {
+  const exposed = [...new Set(exposuresOf(replaced).map(({ service }) => `${app}/${service}`))]
+  return listed(`interrupts ${someOf(exposed)} on these balancers, until their agents are back`,
+    exposed.length === 0 ? [] : absentBalancers.map(({ name }) => name))
+}

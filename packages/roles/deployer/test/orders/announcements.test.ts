@@ -1,0 +1,85 @@
+/** Goal: an order says first what it takes away, and neither destroys a database nor lets a broken release pass. */
+import { APPLICATION_TAG, GUEST_TOPICS, ROUTE_GROUPS, volumeDefinition } from '@hivemind/contracts'
+import t from 'tap'
+import { repositoryOf } from '../../src/client/commands/commit.ts'
+import { Deployer, type Services } from '../deployer.ts'
+import { ROUTE } from '../model/shop.ts'
+
+const after = (service: string) => ({ dependsOn: [{ service, condition: 'started' }] })
+const db = { volumes: [{ name: 'data', path: '/var/lib/postgresql/data' }] }
+const SHOP = { db, api: after('db'), web: { ...after('api'), routes: [ROUTE] }, mail: {} }
+const NEW_DB = { ...SHOP, db: { ...db, content: 'v2' } }
+const INTERRUPTION = 'interrupts shop/db, which stops before it starts again, and what depends on it: api, web'
+
+async function deployed (services: Services = SHOP): Promise<Deployer> {
+  const deployer = new Deployer().finishUpgrade()
+  await deployer.deploy(services)
+  deployer.put('vm', 'volume.shop_data', volumeDefinition(), { [APPLICATION_TAG]: 'shop' })
+  return deployer
+}
+
+t.test('every order names the service that it interrupts, and its dependents', async t => {
+  const deployer = await deployed()
+  const linesOf = async (verb: string, input = {}) =>
+    await deployer.role.lossesOfAsk(`app-${verb}`, { name: 'shop', ...input })
+  t.same(await linesOf('restart'), [INTERRUPTION])
+  t.same(await linesOf('restart', { services: ['web'] }), [])
+  t.same(await linesOf('scale', { replicas: { db: 0, web: 0 } }),
+    ['stops shop/db, and so interrupts what depends on it: api'])
+  t.equal((await deployer.plan(SHOP)).announcements, undefined)
+  t.same((await deployer.apply(NEW_DB)).announcements, [INTERRUPTION])
+  t.same(await linesOf('rollback'), [INTERRUPTION], 'during the rollout')
+  deployer.end('succeeded')
+  t.same(await linesOf('rollback'), [INTERRUPTION])
+})
+
+t.test('an order names the balancers that cannot learn of its replicas', async t => {
+  const deployer = await deployed()
+  const publishes = [GUEST_TOPICS.hypervisors, ROUTE_GROUPS.name]
+  deployer.role.apply({ members: [{ id: 'lb', name: 'lb', addresses: [], reachable: false, publishes }] })
+  t.same((await deployer.order('restart', { services: ['web', 'mail'] })).announcements,
+    ['interrupts shop/web on these balancers, until their agents are back: lb'])
+})
+
+t.test('stopping a service by which a release is judged ends its rollout', async t => {
+  for (const [service, state] of Object.entries({ db: 'failed', web: 'failed', mail: 'rolling' })) {
+    const deployer = await deployed()
+    await deployer.apply(NEW_DB)
+    const { release, announcements = [] } = await deployer.order('scale', { replicas: { [service]: 0 } })
+    t.same((await deployer.show()).releases.map(one => one.state), [state, 'serving'], service)
+    t.same([release, announcements[0]], state === 'rolling'
+      ? [2, undefined]
+      : [1, 'ends the rollout of release 2 of shop, so that release 1 serves again'])
+  }
+})
+
+t.test('a release warns that it cannot test a stopped service', async t => {
+  const deployer = await deployed()
+  await deployer.order('scale', { replicas: { db: 0 } })
+  t.match((await deployer.plan(NEW_DB)).warnings, [/passes without a test of their new version: db$/])
+})
+
+t.test('several replicas on the files of one database are refused', async t => {
+  const refusalsOf = async (volume: object) => (await new Deployer().finishUpgrade()
+    .plan({ db: { replicas: 2, volumes: [{ ...db.volumes[0], ...volume }] } })).refusals
+  t.match(await refusalsOf({}), [/would all write to the database in the volume data/])
+  for (const volume of [{ readOnly: true }, { concurrent: true }, { path: '/uploads' }])
+    t.same(await refusalsOf(volume), [])
+})
+
+t.test('a project that only shares the name of its folder is told what it replaces', async t => {
+  const cases = [['cd', true, 1], ['cb', true, 0], ['a', true, 0], ['cd', false, 0]] as const
+  const from = (places: string, isNamedByFolder = true) =>
+    ({ project: { places: [...places].map(digit => digit.repeat(12)), isNamedByFolder } })
+  for (const [places, isNamedByFolder, count] of cases) {
+    const deployer = new Deployer()
+    await deployer.apply({ web: {} }, from('ab'))
+    deployer.end('succeeded')
+    await deployer.order('restart')
+    deployer.end('succeeded')
+    const { announcements = [] } = await deployer.apply({ web: { content: 'v2' } }, from(places, isNamedByFolder))
+    t.equal(announcements.filter(line => line.startsWith('replaces shop')).length, count, places)
+  }
+  for (const url of ['git@example.com:acme/shop.git\n', 'https://ci:secret@example.com/Acme/shop/'])
+    t.equal(repositoryOf(url), 'acme/shop')
+})

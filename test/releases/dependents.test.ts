@@ -1,0 +1,101 @@
+/**
+ * Goal: a release serves only when its site does, and an order says what it takes away. Method: one real agent runs
+ * `api` and two services that look it up once. `front` has the test of a route, and `probe` a rare health check.
+ *
+ * Roles: deployer, hypervisor, nginx.
+ */
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
+import { get } from '../applications/load.ts'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { expectOk, run, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+
+const skip = appsUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup)
+t.teardown(() => cleanup.run())
+
+const FILES = {
+  'api.sh': 'echo -n "$VERSION" > /tmp/index.html; exec httpd -f -p 8000 -h /tmp',
+  'client.sh': `until ping -c 1 -W 1 api | grep -m 1 -oE '([0-9]+\\.){3}[0-9]+' > /tmp/peer; do sleep 0.2; done
+exec httpd -f -p 8000 -h /site`,
+  'call.sh': 'timeout 2 wget -q -O - "http://$(cat /tmp/peer):8000/"',
+  'cgi-bin/index.cgi': `#!/bin/sh
+answer=$(sh /site/call.sh) || printf 'HTTP/1.1 502 Bad Gateway\\r\\n'
+printf 'Content-Type: text/plain\\r\\n\\r\\n%s' "$answer"`
+}
+
+const composeOf = (version: string, api: string): string => `x-base: &base
+  image: box
+  command: [/bin/sh, /site/client.sh]
+  stop_grace_period: 1s
+  storage_opt: { size: 64M }
+  volumes: ["./site:/site"]
+  tmpfs: [/tmp, /site/cache]
+services:
+  api: { <<: *base, command: [/bin/sh, /site/api.sh], environment: { VERSION: "${version}" }, ${api} }
+  front: { <<: *base, depends_on: [api], x-hivemind: { route: shop.test, port: 8000, test: GET / } }
+  probe: { <<: *base, depends_on: [api], ports: ["9000:8000"], healthcheck: { test: sh /site/call.sh, interval: 1h } }
+`
+
+/** @returns the Compose file */
+function write (version: string, { api = '', parent = 'one' } = {}): string {
+  const directory = join(cluster.fleet.directory, parent, 'shop')
+  mkdirSync(join(directory, 'site/cgi-bin'), { recursive: true })
+  for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory, 'site', name), text, { mode: 0o755 })
+  writeFileSync(join(directory, 'compose.yaml'), composeOf(version, api))
+  return join(directory, 'compose.yaml')
+}
+
+const type = async (line: string, ...last: readonly string[]) =>
+  await run([...line.split(' '), '--data-dir', cluster.living.dataDir, '--timeout', '60s', ...last])
+const inside = async (service: string, script: string) =>
+  await type(`app exec shop ${service}`, '--', '/bin/sh', '-c', script)
+const answers = async () =>
+  [(await get(cluster.network.ip('a'), 'shop.test')).body, (await inside('probe', 'sh /site/call.sh')).stdout]
+
+t.before(async () => {
+  await cluster.fleet.init('a')
+  const archive = join(cluster.fleet.directory, 'box.tar')
+  writeFileSync(archive, dockerArchive({}, [[{ type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') }]]))
+  await cluster.hivemind('role', 'enable', 'hypervisor')
+  await cluster.hivemind('image', 'import', 'box', archive)
+  expectOk(await type('apply --yes --wait 3m', '-f', write('1')))
+})
+
+t.test('the dependents work with a new peer when apply returns', async t => {
+  t.notMatch(expectOk(await type('apply', '-f', write('2'))).stderr, /warning: this/)
+  t.same(await answers(), ['2', '2'])
+})
+
+t.test('stopping a service ends the rollout that it cannot pass, and its dependents return with it', async t => {
+  expectOk(await type('apply --detach', '-f', write('3', { api: 'healthcheck: { test: "false", start_period: 1h }' })))
+  const { stdout, stderr } = expectOk(await type('app scale shop api=0'))
+  t.match(stderr, /^warning: this ends the rollout of release 3 of shop, so that release 2 serves again$/m)
+  t.match(stderr, /^warning: this stops shop\/api, and so interrupts what depends on it: front, probe$/m)
+  t.match(stdout, /release 2 of shop serves.*, but front does not work: .*status 502.*; probe does not work/)
+  expectOk(await type('app scale shop api=1'))
+  t.same(await answers(), ['2', '2'])
+})
+
+t.test('a restart says that it deletes what was written to a copied folder', async t => {
+  expectOk(await inside('front', 'echo photo > /site/upload'))
+  const lines = await until('the warning', async () =>
+    (await type('app restart shop --dry-run')).stderr.match(/^warning: .*/gm) ?? false)
+  t.same(lines,
+    ['warning: this deletes what front has written to /site, which is a copy from the project and in no volume'])
+})
+
+t.test('another project in a folder of the same name is told what it would replace', async t => {
+  t.match((await type('plan', '-f', write('4', { parent: 'other' }))).stderr, /^warning: this replaces shop, which/m)
+})
