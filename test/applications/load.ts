@@ -7,9 +7,10 @@ import { setTimeout as pause } from 'node:timers/promises'
 const ANSWER_MS = 60_000
 
 export async function get (
-  address: string, host: string, path = '/', method = 'GET'
+  address: string, host: string, path = '/', method = 'GET', auth?: string
 ): Promise<{ readonly status: number, readonly body: string }> {
-  const asked = request({ host: address, path, method, headers: { host }, signal: AbortSignal.timeout(ANSWER_MS) })
+  const signal = AbortSignal.timeout(ANSWER_MS)
+  const asked = request({ host: address, path, method, auth, headers: { host }, signal })
   const [answer] = await once(asked.end(), 'response').catch((cause: Error) => {
     throw asked.reusedSocket ? new Error(`${cause.message}, on a reused connection`, { cause }) : cause
   }) as [IncomingMessage]

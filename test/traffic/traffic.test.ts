@@ -106,20 +106,22 @@ t.test('web traffic', { skip }, async t => {
 
   await t.test('a change keeps all values of its options, and says what it removes', async t => {
     const shown = async (): Promise<unknown> => await rowsOf('route', 'show', 'rules.test')
-    const directives = ['--directives', 'add_header X-List "a,b; c"', '--directives', 'deny all']
+    const directives = ['--directives', 'add_header X-List "a,b; c"', '--directives', 'deny all; expires 1h']
     const add = ['route', 'add', 'rules.test', '--to', 'service:api', '--response-timeout', '2m', '--max-body', '1GiB']
     await hivemind(...add, ...directives, '--dry-run')
     t.equal((await fleet.run('a', ['route', 'show', 'rules.test'])).code, 5, 'a dry run adds nothing')
     await hivemind(...add, ...directives, '--cache', '1m', '--rate', '9/s', '--rateBy', 'address')
     const before = await shown()
-    t.has(before, { timeoutSeconds: 120, bodyMiB: 1_024, directives: ['add_header X-List "a,b; c"', 'deny all'] })
+    t.has(before, {
+      timeoutSeconds: 120, bodyMiB: 1_024, directives: ['add_header X-List "a,b; c"', 'deny all', 'expires 1h']
+    })
     const change = ['route', 'change', 'rules.test', '--directives', 'add_header X-List "a,b; c"']
-    t.match(await hivemind(...change, '--dry-run'), /removes the directive: deny all/)
+    t.match(await hivemind(...change, '--dry-run'), /removes the directive: expires 1h/)
     await hivemind('route', 'purge', 'rules.test', '--dry-run')
     await hivemind('route', 'lift-limits', 'rules.test', '--until', '1h', '--reason', 'a test', '--dry-run')
     await hivemind('route', 'remove', 'rules.test', '--dry-run')
     t.same(await shown(), before)
-    t.same((await hivemind(...change)).match(/removes.*/g), ['removes the directive: deny all'])
+    t.same((await hivemind(...change)).match(/removes.*/g), ['removes the directive: expires 1h'])
     await hivemind('route', 'remove', 'rules.test')
     for (const verb of ['change', 'remove', 'purge'])
       t.equal((await fleet.run('a', ['route', verb, 'rules.test'])).code, 5, verb)

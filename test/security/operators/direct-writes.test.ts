@@ -31,7 +31,8 @@ const CLOSED_FIELDS: Readonly<Record<string, string>> = {
 const CLOSED_KINDS = [
   'fence', 'hivemind-app', 'hivemind-backup-job', 'hivemind-backup-record', 'hivemind-backup-repository',
   'hivemind-load', 'hivemind-notice', 'hivemind-release', 'hivemind-release-snapshot', 'hivemind-revision',
-  'hivemind-run', 'hivemind-variables', 'machine', 'network-address', 'package', 'spending', 'ssh-usage'
+  'hivemind-route-access', 'hivemind-run', 'hivemind-variables', 'machine', 'network-address', 'package', 'spending',
+  'ssh-usage'
 ]
 /** Operators create none of these, so their fields are tried on those of an admin. */
 const SEEDS: Readonly<Record<string, object>> = {

@@ -97,7 +97,7 @@ const writes: Asks = {
       key: file.optional().describe('The private key in PEM, if it is in a file of its own.')
     }),
     async ({ file, key = '' }, context) => await importFile(`${file}\n${key}`, context),
-    { needs: 'operator', dryRun: true, audit: ({ file, key = '' }) => nameIn(`${file}\n${key}`) }
+    { needs: 'operator', dryRun: true, announces: true, audit: ({ file, key = '' }) => nameIn(`${file}\n${key}`) }
   ),
   'certificate-remove': defineAsk(
     z.strictObject({ certificate }),
@@ -109,7 +109,7 @@ const writes: Asks = {
       await remove(found, context)
       return { name: found.name, state: 'removed' }
     },
-    { needs: 'operator', dryRun: true, audit: ({ certificate }) => certificate }
+    { needs: 'operator', dryRun: true, announces: true, audit: ({ certificate }) => certificate }
   )
 }
 

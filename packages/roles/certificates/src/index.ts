@@ -10,6 +10,7 @@ import { ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET, readCertificate } from './cert
 import { asks, commands } from './commands.ts'
 import { config } from './config.ts'
 import { Holder } from './holder.ts'
+import { lossesOf } from './losses.ts'
 import { certificateMetrics, certificateProblems } from './problems.ts'
 import { selectView } from './view.ts'
 
@@ -31,6 +32,7 @@ export const role = defineRole({
   checkConfig: ({ caFile }, { runsHere }) =>
     runsHere && caFile !== undefined && !existsSync(caFile) ? `the file ${caFile} does not exist on this node` : null,
   select: selectView,
+  losses: (change, view, config) => lossesOf(change, view, config, Date.now()),
   checkResource (row) {
     const read = row.kind === CERTIFICATE.name ? readCertificate(row) : ''
     return typeof read === 'string' && read !== '' ? read : null

@@ -17,7 +17,7 @@ export const isFrom = (certificate: Certificate, directory: string): boolean =>
   certificate.source === 'acme' && wasIssued(certificate) && certificate.tags['ca'] === authorityTag(directory)
 
 /** As in `acme-staging-v02.api.letsencrypt.org`, and the issuer `(STAGING) Counterfeit Cashew R10`. */
-const isStaging = (text: string): boolean => /\bstaging\b/i.test(text)
+export const isStaging = (text: string): boolean => /\bstaging\b/i.test(text)
 
 const FRESH = { failures: 0, problem: '', ordering: false } as const
 

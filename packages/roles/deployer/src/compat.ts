@@ -6,7 +6,8 @@
  */
 import {
   APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT,
-  REPLICAS_FEATURE, RUNTIME_OPTIONS, readFacts, type ServiceSpec, SHARED_DISKS, STORED_VARIABLES, withoutAppArmor
+  REPLICAS_FEATURE, ROUTE_ACCESS,
+  RUNTIME_OPTIONS, readFacts, type ServiceSpec, SHARED_DISKS, STORED_VARIABLES, withoutAppArmor
 } from '@hivemind/contracts'
 import type { NamedSpec } from './state/applications.ts'
 import type { View } from './view.ts'
@@ -113,3 +114,6 @@ export const supportsVariables = capability(STORED_VARIABLES)
 
 /** A hypervisor that went back to release 0.1.3 would neither find the files on a shared disk, nor ever delete it. */
 export const supportsSharedDisks = capability(SHARED_DISKS)
+
+/** Release 0.1.4 has no records of access rules, and cannot read a revision whose routes have `auth`. */
+export const supportsRouteAccess = capability(ROUTE_ACCESS)

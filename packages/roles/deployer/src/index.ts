@@ -9,11 +9,13 @@ import {
   JOBS,
   RELEASE_SNAPSHOT_SUPPORT,
   REPLICA_SECRET_FIELD,
+  ROUTE_ACCESS,
   ROUTE_GROUPS,
   STORED_VARIABLES
 } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
+import { UserSecrets } from './access/user-secrets.ts'
 import { jobAsks, jobCommands } from './commands/jobs.ts'
 import { orderAsks } from './commands/orders.ts'
 import { logsAsk, programAsks, programCommands } from './commands/programs.ts'
@@ -29,14 +31,16 @@ export const kinds = KINDS
 const names = KINDS.map(({ name }) => name)
 
 /** Tests pass a queue that has their own clock. */
-export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler()) => defineRole({
+export const deployerRole = (
+  queue: OrderQueue, reconciler = new Reconciler(), users = new UserSecrets()
+) => defineRole({
   name: DEPLOYER,
   version: '1.0.0',
   about: 'Rolls out applications, and keeps their replicas running.',
   holders: 'one',
   degraded: 'stop',
   stallMs: 300_000,
-  performs: [JOBS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES],
+  performs: [JOBS, ROUTE_ACCESS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES],
   watches: {
     members: true, resources: [...names, ...READ_KINDS, GUEST_KINDS.image, BACKUP_RECORD.name], feeds: READ_TOPICS
   },
@@ -48,7 +52,10 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler()) =
   kinds: Object.fromEntries(KINDS.map(kind => [kind.name, logOutline(kind)])),
   config: z.object({}),
   track: trackState,
-  reconcile: async (_, context) => await reconciler.reconcile(context),
+  async reconcile (_, context) {
+    await users.write(context)
+    await reconciler.reconcile(context)
+  },
   release: () => reconciler.pause(),
   problems: () => reconciler.problems,
   every: {
@@ -56,7 +63,7 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler()) =
     expire: { ms: 5_000, run: async context => await queue.expire(context) }
   },
   sleep: {
-    until: ({ view }) => reconciler.isSettled ? queue.idleUntil(view) : 0,
+    until: ({ view }) => reconciler.isSettled && users.isSettled ? queue.idleUntil(view) : 0,
     ignores: { [ROUTE_GROUPS.name]: ['groups'] } // Only a rollout looks at the counts of requests.
   },
   asks: { ...orderAsks(queue), ...jobAsks(queue), ...queryAsks, ...programAsks, 'app-logs': logsAsk },

@@ -189,7 +189,15 @@ export const VARIABLE_SET = defineKind(VARIABLES_KIND, {
 })
 export type VariableSet = DefinitionOf<typeof VARIABLE_SET>
 
-export const KINDS = [APP, RELEASE, REVISION, RUN, RELEASE_SNAPSHOT, VARIABLE_SET] as const
+/** The last access rules of an application's route. It has the name of that route, and outlives it. */
+export const ACCESS_RECORD = defineKind('hivemind-route-access', {
+  app,
+  auth: z.string().describe('Name of the secret with its users; empty for no password.'),
+  allow: z.array(z.string()).describe('Its allowed networks, apart from those that a Compose file names.'),
+  directives: z.array(z.string()).describe('Its directives `allow`, `deny` and `satisfy`.')
+})
+
+export const KINDS = [APP, RELEASE, REVISION, RUN, RELEASE_SNAPSHOT, VARIABLE_SET, ACCESS_RECORD] as const
 
 export const releaseName = ({ app, number }: Pick<Release, 'app' | 'number'>): string => `${app}.${number}`
 export const revisionName = ({ app, service, number }: Pick<Revision, 'app' | 'service' | 'number'>): string =>

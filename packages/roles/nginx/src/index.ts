@@ -6,6 +6,7 @@
 import { fileURLToPath } from 'node:url'
 import {
   ADDRESS,
+  APPLICATION_USERS_PREFIX,
   CERTIFICATE,
   CERTIFICATE_KEY_PREFIX,
   GUEST_KINDS,
@@ -26,7 +27,7 @@ import { admissionAsks } from './commands/admission.ts'
 import { updateHistory } from './commands/history.ts'
 import { loadTestAsks, recordingAsks } from './commands/load-tests.ts'
 import { commands, routeAsks } from './commands/routes.ts'
-import { shadowAsks, shadowCommands } from './commands/shadows.ts'
+import { shadowAsks, shadowCommands, shadowLosses } from './commands/shadows.ts'
 import { config } from './config.ts'
 import { checkConfig, rolePorts, systemPackages } from './config-check.ts'
 import { purgeTopics } from './control/cache-purge.ts'
@@ -37,6 +38,7 @@ import { cleanUp, renameLargeLog } from './nginx/directory.ts'
 import { PROGRAM, WebProxy } from './proxy.ts'
 import { Reservations, reservationTopics } from './replay/reservation.ts'
 import { checkResource } from './resource-check.ts'
+import { routeLosses } from './routes/protection.ts'
 import { TARGET_RULE } from './routes/target-rule.ts'
 import { BUCKET_KEYS } from './secrets/bucket-keys.ts'
 import { Shadows } from './shadow/shadows.ts'
@@ -82,7 +84,7 @@ export const role = defineRole({
     reserved: ['route', SHADOW.name],
     admin: [`${SHADOW.name}.credentials`, `${SHADOW.name}.adminTargets`, 'route.adminTargets', 'route.inheritedTargets']
   },
-  secrets: [BUCKET_KEYS, `${CERTIFICATE_KEY_PREFIX}*`],
+  secrets: [BUCKET_KEYS, `${CERTIFICATE_KEY_PREFIX}*`, `${APPLICATION_USERS_PREFIX}*`],
   kinds: { ...logSchemas(ROUTE), ...shadowSchemas() },
   config,
   checkConfig,
@@ -90,7 +92,10 @@ export const role = defineRole({
   ports: rolePorts,
   select: selectView,
   checkResource: (row, view, config, write) => checkResource(row, view, config, write, proxy.guard),
-  losses: (change, view, config) => change.type === 'settings' ? [...lostBySettings(config, change.config, view)] : [],
+  losses (change, view, config) {
+    if (change.type === 'resource') return [...routeLosses(change, view), ...shadowLosses(change, view)]
+    return change.type === 'settings' ? [...lostBySettings(config, change.config, view)] : []
+  },
   processes: {
     [PROGRAM]: {
       lifetime: 'role',

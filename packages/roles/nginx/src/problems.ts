@@ -3,7 +3,7 @@
  * Pure.
  */
 
-import { isStream, isUdp, permissionAdvice } from '@hivemind/contracts'
+import { APPLICATION_USERS_PREFIX, isStream, isUdp, permissionAdvice } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { substitutesOf } from './clusters/monitoring.ts'
 import type { Exchange } from './clusters/other-clusters.ts'
@@ -87,7 +87,9 @@ export const proxyProblems = (
   ...ofRole('bucket-keys', buckets, 'Correct the keys: hivemind secret set bucket-keys --add-roles nginx'),
   ...[...auth].map(([name, cause]): Problem => ({
     type: 'auth-secret', object: `secret/${name}`, severity: 'critical', cause,
-    remedy: `Set the users: hivemind secret set ${name} --roles nginx --file FILE`
+    remedy: name.startsWith(APPLICATION_USERS_PREFIX)
+      ? 'Apply the Compose file with these users again, or name others: hivemind route change ROUTE --auth SECRET'
+      : `Set the users: hivemind secret set ${name} --roles nginx --file FILE`
   })),
   ...exaggerating.map((node): Problem => ({
     type: 'false-report', object: `node/${node}`, severity: 'warning', adminOnly: true,

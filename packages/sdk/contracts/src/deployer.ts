@@ -4,6 +4,8 @@ import { applicationName, compiledApplication, portHostOf, type ServiceDraft } f
 import { releaseTemplates } from './applications/templates.ts'
 import type { RestoreStatus } from './guests/replacement.ts'
 import { restoreOptions } from './guests/restore.ts'
+import { accessIn, audienceOf } from './routes/access.ts'
+import { PRIVATE_NETWORKS } from './routes/claim.ts'
 import { type ShadowReport, type ShadowVerdict, shadowSettings } from './shadows/shadow.ts'
 import type { ReleaseSnapshotStatus } from './storage/release-snapshot.ts'
 import { salvageOption } from './storage/salvage.ts'
@@ -132,16 +134,18 @@ export interface Exposure {
   /** The host and path of a route, `tcp:PORT` or `udp:PORT`. */
   readonly at: string
   readonly port: number
-  readonly to: 'everybody' | 'private networks' | 'the networks of allow'
+  /** Who gets in, such as `everybody`, `private networks` or `the networks of allow`. */
+  readonly to: string
 }
 
-const audienceOf = (one: Pick<ServiceDraft['routes'][number], 'public' | 'settings'>): Exposure['to'] =>
-  one.settings?.allow !== undefined ? 'the networks of allow' : one.public ? 'everybody' : 'private networks'
+const filedAudience = (one: Pick<ServiceDraft['routes'][number], 'public' | 'settings' | 'auth'>): string =>
+  audienceOf(accessIn({ auth: one.auth, allow: one.settings?.allow ?? (one.public ? [] : PRIVATE_NETWORKS) }))
 
+/** What the files alone say. The deployer also knows the access rules that routes have in the cluster. */
 export const exposuresOf = (services: ReadonlyArray<{ name: string, spec: ServiceDraft }>): Exposure[] =>
   services.flatMap(({ name: service, spec: { routes, ports } }) => [
-    ...routes.map(route => ({ service, at: route.host + route.path, port: route.port, to: audienceOf(route) })),
-    ...ports.map(port => ({ service, at: portHostOf(port), port: port.target, to: audienceOf(port) }))
+    ...routes.map(route => ({ service, at: route.host + route.path, port: route.port, to: filedAudience(route) })),
+    ...ports.map(port => ({ service, at: portHostOf(port), port: port.target, to: filedAudience(port) }))
   ])
 
 /** The answer to `app-apply`, and to the other orders. */

@@ -1,8 +1,9 @@
 /** `hivemind app list`, `show` and `history`: what the log wants, beside what the nodes report. */
 
-import { type AppStatus, applicationName, exposuresOf, restoreRequest } from '@hivemind/contracts'
+import { type AppStatus, applicationName, ROUTE, restoreRequest } from '@hivemind/contracts'
 import { type Ask, type CommandInput, coversApp, defineAsk, type RoleState } from '@hivemind/role'
 import * as z from 'zod'
+import { presentExposures } from '../access/forecast.ts'
 import type { App } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import { presentServices } from '../orders/new-release.ts'
@@ -25,7 +26,7 @@ export const appInput = z.strictObject({ name: applicationName.describe('Name of
 export const scoped = { app: ({ name }: z.output<typeof appInput>): string => name }
 
 const status = (application: Application, { view, isHolder }: OrderContext) =>
-  appStatus(application, isHolder ? progressOf(view, application.row.name) : null)
+  appStatus(application, isHolder ? progressOf(view, application.row.name) : null, new Snapshot(view))
 
 function details (application: Application, context: OrderContext): AppStatus {
   const { row: { name }, app: { shadow, wanted, rollout } } = application
@@ -53,7 +54,9 @@ function summary (application: Application, context: OrderContext) {
 const NOTE_MAX = 200
 
 /** @param progress - null if no holder answers */
-function appStatus (application: Application, progress: readonly ServiceProgress[] | null): AppStatus {
+function appStatus (
+  application: Application, progress: readonly ServiceProgress[] | null, snapshot: Snapshot
+): AppStatus {
   const { row, app } = application
   const current = servicesOf(application, currentRelease(app))
   const specs = new Map([...servicesOf(application, app.wanted), ...current].map(({ name, spec }) => [name, spec]))
@@ -68,7 +71,7 @@ function appStatus (application: Application, progress: readonly ServiceProgress
     }),
     replicas: services.flatMap(({ service, replicas }) => replicas.map(({ name, id: _id, note, ...replica }) =>
       ({ name, service, ...replica, note: note.slice(0, NOTE_MAX) }))),
-    exposed: exposuresOf(current), releases: historyOf(application),
+    exposed: presentExposures(current, snapshot.ownedBy(row.name, ROUTE.name)), releases: historyOf(application),
     ...app.preview && { expiresAt: new Date(app.preview.expiresAt).toISOString() }
   }
 }

@@ -7,6 +7,8 @@ import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { exposuresOf, type Plan, type ProjectIdentity, type Safeguards, type ServiceChange, type ShadowOrder } from '@hivemind/contracts'
 import type { RoleFact } from '@hivemind/role'
+import { forecastAccess, withRoutesIn } from '../access/forecast.ts'
+import { usersRefusals } from '../access/user-secrets.ts'
 import { inBatches, writeAll } from '../batches.ts'
 import { snapshotNotes, supportsSharedDisks, withAppArmor } from '../compat.ts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
@@ -148,6 +150,7 @@ export async function orderRelease (
     ...draft.changed ? sizeRefusals(writes.release, writes.revisions, inventory, context.caller) : [],
     ...draft.changed && shadow !== undefined ? shadowRefusals(shadow, draft, application, context) : []
   ]
+  const routes = forecastAccess(head, services, refusals.length > 0 ? withRoutesIn(scope, view) : view)
   const warnings = [
     ...draft.changed ? volumes.warnings(services, safeguards?.empty) : findings.refusals, ...findings.warnings,
     ...endedBackupWarnings(services, schedules, presentSchedules(application)), ...untestedWarnings(draft),
@@ -155,12 +158,12 @@ export async function orderRelease (
   ].slice(0, REFUSALS_MAX)
   return await commitOrder({
     app: head.app, version: app?.version ?? 0, release: number, changed, refusals,
-    ...draft.changed && takenAway(request, draft, inventory, new Snapshot(view)),
+    ...draft.changed && takenAway(request, draft, inventory, new Snapshot(view), routes.losses),
     services: changesIn(draft, head.origin === 'apply' ? jobsOf(draft, application) : new Set()),
-    exposed: exposuresOf(services), needsAdmin, ...warnings.length > 0 && { warnings },
+    exposed: routes.exposed, needsAdmin, ...warnings.length > 0 && { warnings },
     notes: [
       ...imageVolumeNotes(draft, inventory), ...draft.changed && shadow !== undefined ? shadowNotes(shadow, draft) : [],
-      ...preview === undefined ? [] : previewNotes(head.app, preview, view), ...added.notes,
+      ...preview === undefined ? [] : previewNotes(head.app, preview, view), ...added.notes, ...routes.notes,
       ...preview ?? app?.preview ? [] : backupNotes(services, schedules, present, presentSchedules(application)),
       ...standbyNotes(head.app, services, asked.standbys, presentSchedules(application).standbys, context.view),
       ...draft.changed ? snapshotNotes(presentSchedules(application).backups, view) : [],
@@ -174,12 +177,14 @@ export async function orderRelease (
 }
 
 function takenAway (
-  { app, project, shadow }: ReleaseRequest, draft: Draft, inventory: Inventory, snapshot: Snapshot
+  { app, project, shadow }: ReleaseRequest, draft: Draft, inventory: Inventory, snapshot: Snapshot,
+  ofRoutes: readonly string[]
 ): Pick<Plan, 'losses' | 'announcements'> {
   if (shadow?.promote === false) return {}
   const application = inventory.applications.get(app)
   return announced(lostFiles(changesIn(draft, new Set()), application, inventory, snapshot), [
-    ...projectChanges(project, application), ...releaseInterruptions(app, draft, presentServices(application), snapshot)
+    ...projectChanges(project, application), ...ofRoutes,
+    ...releaseInterruptions(app, draft, presentServices(application), snapshot)
   ])
 }
 
@@ -208,6 +213,7 @@ const draftRefusals = (
   ...sharedDatabaseRefusals(draft, inventory),
   ...scheduleRefusals(draft.schedules, view),
   ...jobRefusals(draft.services, view),
+  ...usersRefusals(draft.services, view),
   ...exposureRefusals(exposuresOf(draft.services)),
   ...scaleRefusals(draft.services.map(({ change }) => change), draft.scale),
   ...clashesOf(view, app, scaledServices(draft))

@@ -2,8 +2,9 @@
  * What all orders have in common. An *order* is a person's request to change an application. It works out a `Plan`,
  * which a dry run only returns, and then writes what is wanted to the log. `../rollout/` does the rest.
  */
-import { exposuresOf, type Plan } from '@hivemind/contracts'
+import { type Plan, ROUTE } from '@hivemind/contracts'
 import type { AskContext, RoleState, WriteOptions } from '@hivemind/role'
+import { presentExposures } from '../access/forecast.ts'
 import { APP, type App } from '../kinds.ts'
 import { someOf } from '../lists.ts'
 import { type Application, servicesOf } from '../state/applications.ts'
@@ -36,7 +37,8 @@ export function planWithoutRelease (application: Application, inventory: Invento
   const { row: { name }, app } = application
   const services = servicesOf(application, currentRelease(app))
   return {
-    app: name, version: app.version, release: currentRelease(app), changed, exposed: exposuresOf(services), notes: [],
+    app: name, version: app.version, release: currentRelease(app), changed, notes: [],
+    exposed: presentExposures(services, inventory.rows(ROUTE.name)),
     services: services.map(({ name: service, replicas }) => ({ service, action: 'keep', replicas, changes: [] })),
     needsAdmin: adminReasons(application, inventory.running), refusals: stateRefusals(name, inventory)
   }

@@ -6,6 +6,8 @@
  */
 import { appOfImage } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
+import { surplusRecords } from '../access/records.ts'
+import { revisionsWithUsers } from '../access/user-secrets.ts'
 import { KINDS, RELEASE, REVISION, type Revision, releaseName, revisionName, VARIABLE_SET } from '../kinds.ts'
 import { type Application, readRow, servicesOf } from '../state/applications.ts'
 import { HISTORY_BUDGET, type Inventory, secretsOf, Usage } from '../state/inventory.ts'
@@ -15,13 +17,14 @@ export interface Garbage {
   readonly releases: readonly ResourceRow[]
   readonly revisions: readonly ResourceRow[]
   readonly variables: readonly ResourceRow[]
+  readonly accessRecords: readonly ResourceRow[]
   /** Images of applications that are used by no guest, and by no revision that stays. */
   readonly images: readonly ResourceRow[]
 }
 
 export function garbageOf (inventory: Inventory): Garbage {
   const { rows, applications, images, running, guestImages } = inventory
-  const kept = keptOf(inventory)
+  const kept = new Set([...keptOf(inventory), ...revisionsWithUsers(inventory)])
   // An unreadable row, of a later version or damaged by hand, may need anything of its application.
   const unreadable = new Set(KINDS.flatMap(kind => rows(kind.name).filter(row => readRow(kind, row) === undefined))
     .map(({ name }) => name.split('.')[0]))
@@ -31,6 +34,7 @@ export function garbageOf (inventory: Inventory): Garbage {
     .flatMap(row => Object.keys(readRow(REVISION, row)?.images ?? {})))
   const sets = rows(VARIABLE_SET.name)
   return {
+    accessRecords: surplusRecords(inventory),
     releases: rows(RELEASE.name).filter(row => !isNeeded(row)),
     revisions: rows(REVISION.name).filter(row => !isNeeded(row)),
     variables: [...setsIn(sets).keys()].filter(app => !unreadable.has(app))

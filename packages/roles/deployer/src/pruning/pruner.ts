@@ -35,7 +35,7 @@ export class Pruner {
     if (Object.values(this.#due(inventoryOf(context.view))).every(rows => rows.length === 0)) return
     await context.refresh()
     const inventory = inventoryOf(context.view)
-    const { releases, revisions, variables, images } = this.#due(inventory)
+    const { releases, revisions, variables, images, accessRecords } = this.#due(inventory)
     const leaving = new Set([...releases, ...revisions, ...variables])
     const namesOf = (rows: readonly ResourceRow[]) => new Set(secretsOf(rows).map(({ secret }) => secret))
     const staying = namesOf(secretOwners(inventory).filter(row => !leaving.has(row))).add('')
@@ -43,7 +43,7 @@ export class Pruner {
     await inBatches(unshared([...releases, ...variables]), context.removeSecret)
     await removeAll([...releases, ...variables], inventory, context)
     await inBatches(unshared(revisions), context.removeSecret)
-    await removeAll([...images, ...revisions], inventory, context)
+    await removeAll([...images, ...revisions, ...accessRecords], inventory, context)
   }
 
   #due (inventory: Inventory): Garbage {
@@ -56,6 +56,7 @@ export class Pruner {
     const released = new Set(revisionsIn(revisions).flatMap(({ images }) => Object.keys(images)))
     return {
       releases: garbage.releases.filter(hasWaited(GRACE_MS)), revisions,
+      accessRecords: garbage.accessRecords,
       variables: garbage.variables.filter(hasWaited(GRACE_MS)),
       images: garbage.images.filter(row => hasWaited(released.has(row.name) ? GRACE_MS : UPLOAD_GRACE_MS)(row))
     }

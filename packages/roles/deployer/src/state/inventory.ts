@@ -7,6 +7,7 @@ import { appOfImage, GUEST_KINDS } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import { RELEASE, REVISION, type Revision, revisionName, type SecretUse, VARIABLE_SET } from '../kinds.ts'
 import { type Application, readApplications, readRow } from './applications.ts'
+import { usersSecretsOf } from './names.ts'
 
 export interface Inventory {
   readonly rows: (kind: string) => readonly ResourceRow[]
@@ -31,9 +32,15 @@ export function inventoryOf ({ resources }: Pick<RoleState, 'resources'>): Inven
   }
 }
 
+/** Users are copied from the private part, so they are no larger than that. */
+const secretsOfRevision = ({ app, spec, secret, secretBytes }: Revision): SecretUse[] =>
+  [secret, ...usersSecretsOf(app, spec)].map(name => ({ secret: name, secretBytes }))
+
 /** The secrets that these revisions, releases and sets of variables name. */
-export const secretsOf = (rows: readonly ResourceRow[]): SecretUse[] =>
-  rows.flatMap(row => readRow(REVISION, row) ?? readRow(RELEASE, row)?.templates ?? readRow(VARIABLE_SET, row) ?? [])
+export const secretsOf = (rows: readonly ResourceRow[]): SecretUse[] => rows.flatMap(row => {
+  const revision = readRow(REVISION, row)
+  return revision ? secretsOfRevision(revision) : readRow(RELEASE, row)?.templates ?? readRow(VARIABLE_SET, row) ?? []
+})
 
 /** All rows that may name a secret. */
 export const secretOwners = ({ rows }: Inventory): ResourceRow[] =>
@@ -68,7 +75,7 @@ export class Usage {
       this.#revisions.add(revisionName(revision))
       for (const name of Object.keys(revision.images)) if (appOfImage(name) !== undefined) this.#images.add(name)
     }
-    return this.addSecrets(revisions)
+    return this.addSecrets(revisions.flatMap(secretsOfRevision))
   }
 
   addSecrets (uses: readonly SecretUse[]): this {

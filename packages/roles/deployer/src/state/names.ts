@@ -1,7 +1,8 @@
 /** The names and tags of an application's resources. They are stored in the log, so they must never change. Pure. */
 import { createHash } from 'node:crypto'
 import {
-  APPLICATION_TAG, type ApplicationSettings, LOG_TAGS, type Match, portHostOf, routeKey, routeName,
+  APPLICATION_TAG, APPLICATION_USERS_PREFIX,
+  type ApplicationSettings, LOG_TAGS, type Match, portHostOf, routeKey, routeName,
   SERVICE_TAG, type ServiceSpec,volumeResourceName
 } from '@hivemind/contracts'
 
@@ -75,6 +76,14 @@ export function networkName (
 /** The name of the group that has the replicas of one revision in a route. */
 export const groupName = ({ number }: { readonly number: number }): string => `revision-${number}`
 
+export const usersPrefix = (app: string): string => `${APPLICATION_USERS_PREFIX}${sha256(app).slice(0, 24)}`
+
+/** The name is the same in all releases, so that a route which has inherited a password follows its users. */
+export const usersSecretName = (app: string, secret: string): string => usersPrefix(app) + sha256(secret).slice(0, 12)
+
+export const usersSecretsOf = (app: string, { routes }: ServiceSpec): string[] =>
+  routes.flatMap(({ auth }) => auth ? usersSecretName(app, auth) : [])
+
 /** A way in which traffic reaches a service: an HTTP route, or a published port. Each has a route resource. */
 export interface Ingress {
   readonly match: Match
@@ -87,6 +96,8 @@ export interface Ingress {
   readonly test: string
   readonly isHttp: boolean
   readonly isPublic: boolean
+  /** The secret of the cluster with the users that the file names; empty if the file declines a password. */
+  readonly auth?: string | undefined
   readonly settings?: ApplicationSettings | undefined
 }
 
@@ -107,9 +118,9 @@ export function ingressesOf (app: string, { name, spec }: { name: string, spec: 
   const ingress = (match: Match, suffix: string) =>
     ({ match, route: routeName(match, sha256), key: routeKey(match, sha256), offer: offerName(app, name, suffix) })
   const ingresses = [
-    ...spec.routes.map(({ host, path, port, test, settings, public: isPublic }) => ({
+    ...spec.routes.map(({ host, path, port, test, settings, auth, public: isPublic }) => ({
       ...ingress({ host, path }, port === httpPorts[0] ? '' : `-${httpPorts.indexOf(port) + 1}`),
-      port, test, settings, isHttp: true, isPublic
+      port, test, settings, isHttp: true, isPublic, auth: auth && usersSecretName(app, auth)
     })),
     ...spec.ports.map(one => ({
       ...ingress({ host: portHostOf(one), path: '/' }, `-${one.published}${one.protocol ?? ''}`),

@@ -1,6 +1,8 @@
 /** `hivemind route`: commands that read and change routes, and purge their caches. */
 import { isDeepStrictEqual } from 'node:util'
-import { isStream, isUdp, type Purge, parseMatch, ROUTE, ROUTE_KEY_PREFIX, TCP_IDLE_SECONDS } from '@hivemind/contracts'
+import {
+  accessIn, audienceOf, isStream, isUdp, type Purge, parseMatch, ROUTE, ROUTE_KEY_PREFIX, TCP_IDLE_SECONDS
+} from '@hivemind/contracts'
 import { type AskContext, type CommandInput, coversApp, defineAsk, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { readKeys } from '../clusters/marks.ts'
@@ -17,6 +19,9 @@ import { splitDirectives } from '../routes/directive.ts'
 import { instancesOf, parseWeights } from '../routes/groups.ts'
 import { hostsOverlap, routeNameOf, uniqueKeyOf } from '../routes/match.ts'
 import { pathProblem, permissionProblem } from '../routes/permissions.ts'
+import {
+  entryOf, laxerRouteNotes, resetDefinition, returningLine, withInheritedAccess, withKeptRules
+} from '../routes/protection.ts'
 import { definitionText, type Route, readRoute, settings } from '../routes/route.ts'
 import { addedServers, withChosenTargets } from '../routes/target-rule.ts'
 import { readUsers } from '../secrets/user-files.ts'
@@ -40,7 +45,8 @@ const options = z.strictObject({
   capacity: z.number().min(0).max(1_000_000).optional()
     .describe('Requests a second that one instance carries, as route calibrate measures it; 0 for unknown.'),
   directives: z.string().max(32_768).optional()
-    .describe('Directives of nginx, separated by semicolons. They replace all that the route has; "" for none.')
+    .describe('Directives of nginx, separated by semicolons. They replace those that the route has, but allow and ' +
+      'deny stay unless you name one; "" removes all.')
 })
 const to = settings.shape.to
 
@@ -74,7 +80,7 @@ function revised (before: Definition, fields: Definition, { caller, view }: Rout
 
 /** The same for a route that exists. @throws if the change needs an admin */
 function changedBy (before: Definition, fields: Definition, { guard }: WebProxy, context: RouteContext): Definition {
-  const definition = revised(before, fields, context)
+  const definition = revised(before, withKeptRules(fields, before), context)
   const [after, present] = [definition, withoutTurnedOff(before)]
     .map(one => readRoute({ id: '', name: '', definition: one })).map(one => typeof one === 'string' ? undefined : one)
   const problem = after && !context.caller.isAdmin ? guard.changeProblem(after, present, context.view.targetRule) : null
@@ -120,7 +126,10 @@ function describe (
   const problem = proxy.invalidRoutes(view).find(one => one.name === name)?.reason ?? ''
   const instances = !isHolder ? null : typeof route === 'string' ? [] : instancesOf(route, proxy.poolsOf(view))
   const { adminTargets } = definition
-  return { name, ...definitionText(definition), problem, instances, ...adminTargets !== undefined && { adminTargets } }
+  return {
+    name, ...definitionText(definition), access: audienceOf(accessIn(definition)), problem, instances,
+    ...adminTargets !== undefined && { adminTargets }
+  }
 }
 
 /** The baseline of a route in milliseconds, and the tests of its instances. */
@@ -139,11 +148,12 @@ function listRoutes (proxy: WebProxy, { view, isHolder, caller }: RouteContext) 
   const served = routes.filter(({ route }) => isVisible(route)).map(status => ({
     name: status.route.name,
     ...definitionText({ ...status.route }),
+    access: audienceOf(entryOf(status.route).access),
     instances: isHolder ? status.instances.length : null,
     problem: isHolder ? (routeProblem(status)?.cause ?? '') : ''
   }))
   const others = invalid.filter(isVisible)
-    .map(({ name, match, to, reason }) => ({ name, match, to, instances: 0, problem: reason }))
+    .map(({ name, match, to, reason }) => ({ name, match, to, access: '', instances: 0, problem: reason }))
   return [...served, ...others].sort((one, other) => one.match < other.match ? -1 : 1)
 }
 
@@ -163,11 +173,14 @@ function writes (proxy: WebProxy): RouteAsks {
       const match = readInput(() => parseMatch(text))
       const name = routeNameOf(match)
       const defaults = isStream(match) && !isUdp(match) ? { timeoutSeconds: TCP_IDLE_SECONDS } : {}
-      const definition = revised({}, { ...match, to, ...defaults, ...fieldsFrom(rest) }, context)
+      await context.refresh() // Another node may have set a password a moment ago.
+      const { fields, notes } =
+        withInheritedAccess({ ...match, to, ...defaults, ...fieldsFrom(rest) }, context.view.routes)
+      const definition = revised({}, fields, context)
       await checkRoute({ id: '', name, definition }, proxy, context)
       const row = await context.resources.create(ROUTE.name, name, { definition, keys: [uniqueKeyOf(match)] })
-      return describe(row, proxy, context)
-    }, { needs: 'operator', dryRun: true, audit: ({ match }) => match }),
+      return { ...describe(row, proxy, context), notes }
+    }, { needs: 'operator', dryRun: true, announces: true, audit: ({ match }) => match }),
     'route-change': defineAsk(z.strictObject({
       route, to: to.optional(), ...options.shape
     }), async ({ route: text, to, ...rest }, context) => {
@@ -176,16 +189,22 @@ function writes (proxy: WebProxy): RouteAsks {
       await checkRoute({ ...row, definition: changedBy(row.definition, fields, proxy, context) }, proxy, context)
       let removed: readonly string[] = []
       const changed = await context.resources.change({ id: row.id }, ({ definition }) => {
-        removed = removedBy(fields, definition)
+        removed = removedBy(withKeptRules(fields, definition), definition)
         return { definition: changedBy(definition, fields, proxy, context) }
       })
-      return { ...describe(changed, proxy, context), removed }
-    }, { needs: 'operator', dryRun: true, audit: ({ route }) => route }),
+      const notes = [...removed, ...laxerRouteNotes(row.definition, changed.definition, context.view.routes)]
+      return { ...describe(changed, proxy, context), removed, notes }
+    }, { needs: 'operator', dryRun: true, announces: true, audit: ({ route }) => route }),
     'route-remove': defineAsk(z.strictObject({ route }), async ({ route: text }, context) => {
       const row = await findRow(text, context)
-      await context.resources.remove(row)
-      return { name: row.name, state: 'removed' }
-    }, { needs: 'operator', dryRun: true, audit: ({ route }) => route })
+      if (resetDefinition(row) === undefined) {
+        await context.resources.remove(row)
+        return { name: row.name, state: 'removed' }
+      }
+      context.announce(returningLine(row))
+      await context.resources.change({ id: row.id }, now => ({ definition: resetDefinition(now) ?? now.definition }))
+      return { name: row.name, state: 'reset' }
+    }, { needs: 'operator', dryRun: true, announces: true, audit: ({ route }) => route })
   }
 }
 
@@ -260,8 +279,9 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     about: 'Send requests for a host and path to a service, to servers, to a bucket, to files, or elsewhere.',
     details: 'A path matches itself and all below it; * in it is any one segment. Of several routes, the most ' +
       'specific one is used. The host can be *.example.com, or * for all others. With tcp:PORT, the route passes on the ' +
-      'connections to that port, and with udp:PORT the datagrams.',
-    arguments: ['match'], columns: row, options: SPELLING,
+      'connections to that port, and with udp:PORT the datagrams. Unless options name them, it inherits the ' +
+      'password and the networks of the route that has served its path, or of the other routes to its target.',
+    arguments: ['match'], columns: row, options: SPELLING, notes: 'notes',
     examples: [
       `hivemind route add ${EXAMPLE} --to service:api --sticky cookie`,
       'hivemind route add shop.example.com --to http://10.0.0.5:8080,http://10.0.0.6:8080',
@@ -274,7 +294,7 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     ]
   },
   'route change': {
-    about: 'Change a route.', arguments: ['route'], columns: row, options: SPELLING, notes: 'removed',
+    about: 'Change a route.', arguments: ['route'], columns: row, options: SPELLING, notes: 'notes',
     details: 'Settings that no option names stay. An option for a list replaces the whole list; what it removes is ' +
       'printed, also with --dry-run.',
     examples: [
@@ -291,7 +311,8 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     examples: [`hivemind route remove ${EXAMPLE}`]
   },
   'route list': {
-    about: 'List routes, and what is wrong with them.', columns: ['name', 'match', 'to', 'instances', 'problem'],
+    about: 'List routes, who gets in, and what is wrong with them.',
+    columns: ['name', 'match', 'to', 'instances', 'access', 'problem'],
     examples: ['hivemind route list']
   },
   'route show': {

@@ -1,6 +1,6 @@
 /** `hivemind shadow`: start, list and stop shadows, and the asks behind `shadow report`. */
-import { SHADOW, SHADOWS_MAX, type ShadowSummary, shadowSettings } from '@hivemind/contracts'
-import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
+import { ROUTE, SHADOW, SHADOWS_MAX, type ShadowSummary, shadowSettings } from '@hivemind/contracts'
+import { type CommandInput, defineAsk, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { supportsAdminTargets } from '../compat.ts'
 import { checkServers } from '../instances/server-addresses.ts'
@@ -59,6 +59,17 @@ function startProblem ({ name, definition, targets }: Shadow, { routes, shadows,
     .find(one => one.groups === undefined && poolKeyOf(one) === poolKeyOf({ targets }))
   return copyProblem(route) ??
     (real === undefined ? null : `to: the target gets the requests of real clients, by route ${real.name}`)
+}
+
+/** What a change or the removal of a route does to its running shadows. Each line completes "this ...". */
+export function shadowLosses (
+  { before, after }: Readonly<Record<'before' | 'after', ResourceRow | null>>, { shadows }: View
+): string[] {
+  if (before?.kind !== ROUTE.name || String(before.definition['to']) === String(after?.definition['to'])) return []
+  return shadows.filter(({ definition }) => definition.route === before.name && !hasEnded(definition, Date.now()))
+    .map(({ name }) => after === null
+      ? `ends the copies for the shadow ${name}`
+      : `mixes the answers of two targets in the verdict of the shadow ${name}; stop it, and start it again`)
 }
 
 const writes: RouteAsks = {

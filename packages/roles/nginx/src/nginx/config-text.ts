@@ -6,12 +6,11 @@
  * `routes/target.ts`), or it is encoded, or it is quoted (`routes/directive.ts`).
  */
 import { createHash } from 'node:crypto'
-import { cacheSeconds, isStream } from '@hivemind/contracts'
+import { bySpecificity, cacheSeconds, isStream } from '@hivemind/contracts'
 import { FILES, MODULES } from '../files.ts'
 import { ambiguousPathLines, dotSegmentLines } from '../routes/access.ts'
 import { directiveText } from '../routes/directive.ts'
 import { ANSWER_HEADERS, errorPage, HEADER_VARIABLES } from '../routes/headers.ts'
-import { bySpecificity } from '../routes/match.ts'
 import { limitLines } from '../routes/rate-limit.ts'
 import type { Route } from '../routes/route.ts'
 import { cacheStorage } from './cache-lines.ts'

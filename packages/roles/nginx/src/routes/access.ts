@@ -1,11 +1,11 @@
 /** Who may use a route: clients from some networks, and those with a password. Pure. */
-import { expectNetworks, type RouteDefinition } from '@hivemind/contracts'
+import { APPLICATION_USERS_PREFIX, expectNetworks, type RouteDefinition } from '@hivemind/contracts'
 import { FILES } from '../files.ts'
 import type { Directive } from './directive.ts'
 import { depthOf } from './match.ts'
 
-/** The role may read secrets that begin with its name. */
-const SECRET = /^nginx\.[a-z0-9][a-z0-9._-]*$/
+/** The role may read secrets that begin with its name, and the users of applications. */
+const SECRET = new RegExp(`^(nginx\\.|${APPLICATION_USERS_PREFIX.replace('.', '\\.')})[a-z0-9][a-z0-9._-]*$`)
 
 type Access = Pick<RouteDefinition, 'allow' | 'auth'> & { readonly directives: readonly Directive[] }
 

@@ -1,6 +1,6 @@
 /** Which route a request gets, by the host and the pattern of the path. Pure. */
 import { createHash } from 'node:crypto'
-import { type Match, routeKey, routeName } from '@hivemind/contracts'
+import { bySpecificity, hostRank, type Match, routeKey, routeName } from '@hivemind/contracts'
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex')
 
@@ -19,26 +19,6 @@ export const prefixPattern = (path: string): string =>
  * nginx.
  */
 export const pathPattern = (path: string): string => `^${prefixPattern(path)}(?:/(?<hive_rest>[\\s\\S]*))?$`
-
-/**
- * Sorts the more specific path first. At the first segment that differs, a literal wins over `*`, and `*` over no
- * segment.
- */
-export function bySpecificity ({ path: one }: Pick<Match, 'path'>, { path: other }: Pick<Match, 'path'>): number {
-  const [ones, others] = [one.split('/').slice(1), other.split('/').slice(1)]
-  const rank = (segment = ''): number => segment === '' ? 2 : segment === '*' ? 1 : 0
-  const index = ones.findIndex((segment, position) => segment !== others[position])
-  if (index < 0) return ones.length - others.length === 0 ? 0 : 1
-  return rank(ones[index]) - rank(others[index]) || (one < other ? -1 : 1)
-}
-
-/** How well a pattern matches the host of a request, higher is better; -1 when it does not. */
-function hostRank (pattern: string, host: string): number {
-  if (pattern === '*') return 0
-  if (pattern === host) return Number.POSITIVE_INFINITY
-  return pattern.startsWith('*.') && host.endsWith(pattern.slice(1)) && host.length >= pattern.length
-    ? pattern.length : -1
-}
 
 /** Whether any host can match both of two patterns. */
 export const hostsOverlap = (one: string, other: string): boolean =>

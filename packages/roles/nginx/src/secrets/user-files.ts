@@ -5,6 +5,7 @@
  */
 import { chownSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { parseUsers } from '@hivemind/contracts'
 import { removeDurably, renameDurably, replaceFileSync } from '@hivemind/system'
 import { FILES } from '../files.ts'
 import { letWorkersEnter } from '../nginx/directory.ts'
@@ -59,21 +60,4 @@ function writeUsers (name: string, lines: string): void {
   replaceFileSync(written, lines, { mode: 0o640 })
   chownSync(written, -1, statSync(FILES.users).gid)
   renameDurably(written, path)
-}
-
-/** bcrypt, MD5 of Apache and of crypt(3), SHA-256 and SHA-512 of crypt(3), yescrypt, and SHA-1. */
-const HASH = /^(\$(2[aby]|apr1|1|5|6|y)\$[\w./$=]{20,200}|\{S?SHA\}[\w+/=]{28,200})$/
-
-/** @returns the lines as nginx reads them @throws {SyntaxError} with the number of a line, never with its text */
-export function parseUsers (text: string): string {
-  const users = text.replace(/^\uFEFF/, '').split(/\r\n?|\n/).flatMap((raw, index) => {
-    const line = raw.trim()
-    if (line === '' || line.startsWith('#')) return []
-    const [name = '', hash = ''] = line.split(':')
-    if (name === '' || /\p{Cc}/u.test(name) || !HASH.test(hash))
-      throw new SyntaxError(`line ${index + 1}: expected NAME:HASH, as "htpasswd -nB NAME" writes it, and no password`)
-    return [`${name}:${hash}\n`]
-  })
-  if (users.length === 0) throw new SyntaxError('it has no users; expected lines as "htpasswd -nB NAME" writes them')
-  return users.join('')
 }

@@ -11,7 +11,7 @@ t.test('routes are read from the log, without what only a balancer knows', async
   cluster.apply({ resources: [row] })
   const standby = { standby: true }
   t.same(await cluster.ask('route-list', {}, standby), [
-    { name: 'shop.test', match: 'shop.test/', to: 'service:web', instances: null, problem: '' }
+    { name: 'shop.test', match: 'shop.test/', to: 'service:web', instances: null, access: 'everybody', problem: '' }
   ])
   t.has(await cluster.ask('route-show', { route: 'shop.test' }, standby), {
     test: 'GET /',

@@ -1,7 +1,8 @@
 /** Files of users as people save them: nginx gets the same lines, or the error names a line and no password. */
+
+import { parseUsers } from '@hivemind/contracts'
 import fc from 'fast-check'
 import t from 'tap'
-import { parseUsers } from '../../src/secrets/user-files.ts'
 
 const OPTIONS = { seed: 1, numRuns: 200 }
 const user = fc

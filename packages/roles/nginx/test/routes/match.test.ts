@@ -1,8 +1,8 @@
 /** What routes match, and how they are named. */
-import { parseMatch } from '@hivemind/contracts'
+import { bySpecificity, parseMatch } from '@hivemind/contracts'
 import t from 'tap'
 
-import { bySpecificity, findRoute, routeNameOf, uniqueKeyOf } from '../../src/routes/match.ts'
+import { findRoute, routeNameOf, uniqueKeyOf } from '../../src/routes/match.ts'
 
 t.test('a match is parsed as people write it', async t => {
   t.same(parseMatch('shop.example.com/api/'), { host: 'shop.example.com', path: '/api' })

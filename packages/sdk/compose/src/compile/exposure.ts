@@ -11,14 +11,19 @@ type Exposure = Pick<ServiceDraft, 'ports' | 'routes' | 'pool'>
 interface Listed extends Port { readonly item: Value }
 type Published = Listed & { readonly published: number }
 
-export function compileExposure (service: Value, hasHostNetwork: boolean): Exposure {
+/** Reads `auth`, and returns the name of its secret. */
+type UsersReader = (auth: Value) => string | undefined
+
+export function compileExposure (service: Value, hasHostNetwork: boolean, usersOf: UsersReader): Exposure {
   const own = service.get('x-hivemind')
   const [route, port, test, isPublic] = [own.get('route'), own.get('port'), own.get('test'), own.get('public').flag()]
   const listed = service.get('ports').items().flatMap(item => portsOf(item).map(one => ({ ...one, item })))
   const exposed = service.get('expose').items().flatMap(item => item.parsed(exposedPorts) ?? [])
   const candidates = new Set([...listed, ...exposed].flatMap(one => one.protocol === 'tcp' ? [one.target] : []))
   const settings = routeSettingsOf(own)
-  const routes = route.oneOrMore().flatMap(item => routesOf(item, { port, test, isPublic, settings, candidates }))
+  const auth = usersOf(own.get('auth'))
+  const defaults = { port, test, isPublic, auth, settings, candidates }
+  const routes = route.oneOrMore().flatMap(item => routesOf(item, defaults, usersOf))
   if (!route.isGiven && service.get('expose').isGiven)
     service.get('expose').note('not needed: services reach all ports of each other')
   if (hasHostNetwork && listed.length > 0) service.get('ports').note('not used: the service listens on its node itself')
@@ -30,14 +35,15 @@ export function compileExposure (service: Value, hasHostNetwork: boolean): Expos
     else {
       item.note('port 80 of the balancers speaks HTTP, so this is the route for all hosts that have no other')
       const others = { host: '*', path: '/', port: target, test: testOf(test), public: isPublic ?? false }
-      routes.push(...checkedRoute(item, others, settings))
+      routes.push(...checkedRoute(item, { ...others, ...auth !== undefined && { auth } }, settings))
     }
   }
   if (!route.isGiven && port.isGiven) port.reject('expected a "route" beside it')
-  for (const value of [test, ...SETTING_KEYS.map(key => own.get(key))])
+  for (const value of [test, own.get('auth'), ...SETTING_KEYS.map(key => own.get(key))])
     if (!route.isGiven && routes.length === 0 && value.isGiven) value.reject('expected a "route" beside it')
   if (settings.allow !== undefined && ports.length > 0)
     own.get('allow').note('it limits the routes, and not the "ports"')
+  if (auth && ports.length > 0) own.get('auth').note('it protects the routes, and not the "ports"')
   if (isPublic !== undefined && routes.length + ports.length === 0) own.get('public').note('nothing is published')
   return { ports, routes, ...poolOf(own.get('pool'), routes) }
 }
@@ -80,13 +86,14 @@ interface RouteDefaults {
   readonly port: Value
   readonly test: Value
   readonly isPublic: boolean | undefined
+  readonly auth: string | undefined
   readonly settings: ApplicationSettings
   /** The ports that the service is known to listen on. */
   readonly candidates: ReadonlySet<number>
 }
 
 /** Read one route: either a host with a path, or a mapping that has that under `route`, with its own settings. */
-function routesOf (item: Value, defaults: RouteDefaults): Exposure['routes'] {
+function routesOf (item: Value, defaults: RouteDefaults, usersOf: UsersReader): Exposure['routes'] {
   const isLong = item.kind === 'mapping'
   const setting = (key: 'port' | 'test'): Value => isLong && item.get(key).isGiven ? item.get(key) : defaults[key]
   const name = isLong ? item.get('route') : item
@@ -96,7 +103,8 @@ function routesOf (item: Value, defaults: RouteDefaults): Exposure['routes'] {
     ? setting('port').number() ?? only
     : item.reject('expected a "port" beside it, since "ports" and "expose" do not name exactly one')
   const isPublic = (isLong ? item.get('public').flag() : undefined) ?? defaults.isPublic
-  const route = { ...match, port, test: testOf(setting('test')), public: isPublic }
+  const auth = (isLong ? usersOf(item.get('auth')) : undefined) ?? defaults.auth
+  const route = { ...match, port, test: testOf(setting('test')), public: isPublic, ...auth !== undefined && { auth } }
   const settings = { ...defaults.settings, ...isLong && routeSettingsOf(item) }
   return match === undefined || port === undefined ? [] : checkedRoute(item, route, settings)
 }

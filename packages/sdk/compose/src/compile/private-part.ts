@@ -1,8 +1,9 @@
 /** What only the replicas of a service may read: its environment, and the contents of its secrets and configs. */
 import { existsSync } from 'node:fs'
 import { posix, resolve } from 'node:path'
+import { decodeText } from '@hivemind/base'
 import {
-  APPLICATION_LIMITS, type ServiceDraft, type ServiceTemplates, serviceDraft, type Template
+  APPLICATION_LIMITS, parseUsers, type ServiceDraft, type ServiceTemplates, serviceDraft, type Template
 } from '@hivemind/contracts'
 import type { Gaps } from '../loading/variable-uses.ts'
 import { NEEDS_VALUE } from '../syntax/template.ts'
@@ -168,4 +169,32 @@ export function compileSecrets (service: Value, project: ProjectContext): Secret
     if (template !== undefined) found.templates[name] = template
   }
   return found
+}
+
+/** Both are in Base64. Windows may have saved the file as UTF-16. @throws {SyntaxError} */
+const plainUsers = (content: string): string =>
+  Buffer.from(parseUsers(decodeText(Buffer.from(content, 'base64')))).toString('base64')
+
+/**
+ * Add the secret that `auth` names to those of a service, without mounting it. Only `false` means no password, because
+ * a variable that is not set gives an empty name.
+ *
+ * @returns its name; empty for `false`
+ */
+export function compileUsers (auth: Value, found: SecretFiles, project: ProjectContext): string | undefined {
+  const name = auth.text()
+  if (name === undefined) return undefined
+  if (name === 'false') return ''
+  // The text is not quoted, because it may be a password.
+  if (!project.secrets.has(name))
+    return auth.reject('expected false, or the name of an entry under "secrets:" that has lines of htpasswd')
+  const definition = project.secrets.use(name, auth)
+  const content = definition && contentOf(definition, project)
+  if (definition === undefined || content === undefined) return undefined
+  const template = contentTemplate(definition, project)
+  // A stored variable may replace the content, so the deployer checks that.
+  if (template !== undefined) found.templates[name] = template
+  const users = template !== undefined ? content : definition.get('file').attempt(() => plainUsers(content))
+  found.contents[name] ??= users ?? ''
+  return name
 }

@@ -15,7 +15,7 @@ import { compileExposure } from './exposure.ts'
 import { compileImage } from './image.ts'
 import { MountCompiler } from './mounts.ts'
 import { remarkOnUnread } from './other-keys.ts'
-import { compileEnvironment, compileSecrets, usesVariables } from './private-part.ts'
+import { compileEnvironment, compileSecrets, compileUsers, usesVariables } from './private-part.ts'
 import { Relations } from './relations.ts'
 import { compileRuntime } from './runtime.ts'
 import { firstGiven, present, type Value } from './value.ts'
@@ -79,7 +79,8 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   const image = compileImage(service, project)
   const { job: isJob, replicas, isGlobal } = countOf(service, relations.isAwaited(name))
   const { job, ...timing } = compileJob(service, isJob)
-  const { secrets, contents, templates: ofSecrets, plainFiles } = compileSecrets(service, project)
+  const secretFiles = compileSecrets(service, project)
+  const { secrets, contents, templates: ofSecrets, plainFiles } = secretFiles
   const { volumes, files, pack, hostPaths, tmpfs, tmpfsOptions } = mounts.compile(label, service, plainFiles)
   const rights = { ...compileRights(service), ...present({ hostPaths }) }
   const aliases = relations.aliasesOf(name, service)
@@ -91,7 +92,8 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   const draft = {
     container: { ...compileContainer(service, job), ...present({ aliases, tmpfs: [...tmpfs.values()] }) },
     job, replicas, dependsOn: relations.dependenciesOf(name), networks: relations.networksOf(service), volumes, files,
-    secrets, ...timing, ...compileExposure(service, runtime.hostNetwork === true),
+    secrets, ...timing,
+    ...compileExposure(service, runtime.hostNetwork === true, auth => compileUsers(auth, secretFiles, project)),
     ...Object.keys(rights).length > 0 && { rights }, ...Object.keys(runtime).length > 0 && { runtime }
   }
   const { values: environment, layers, lacksDotEnv } = compileEnvironment(service, project)

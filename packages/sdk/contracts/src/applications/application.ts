@@ -163,6 +163,8 @@ const httpRoute = z.strictObject({
   /** As in a route, such as `GET /healthz 204`; empty for none. */
   test: z.string().max(600).default(''),
   public: z.boolean().default(true),
+  /** The secret of the private part that has its users. An empty name says that the file gives it no password. */
+  auth: secretName.or(z.literal('')).optional(),
   settings: checkedSettings.optional()
 }).superRefine((route, context) => {
   try {

@@ -70,6 +70,26 @@ export function parseMatch (text: string): Match {
 
 export const matchText = ({ host, path }: Match): string => isStream({ host }) ? host : `${host}${path}`
 
+/**
+ * Sorts the more specific path first. At the first segment that differs, a literal wins over `*`, and `*` over no
+ * segment.
+ */
+export function bySpecificity ({ path: one }: Pick<Match, 'path'>, { path: other }: Pick<Match, 'path'>): number {
+  const [ones, others] = [one.split('/').slice(1), other.split('/').slice(1)]
+  const rank = (segment = ''): number => segment === '' ? 2 : segment === '*' ? 1 : 0
+  const index = ones.findIndex((segment, position) => segment !== others[position])
+  if (index < 0) return ones.length - others.length === 0 ? 0 : 1
+  return rank(ones[index]) - rank(others[index]) || (one < other ? -1 : 1)
+}
+
+/** How well a pattern matches the host of a request, higher is better; -1 when it does not. */
+export function hostRank (pattern: string, host: string): number {
+  if (pattern === '*') return 0
+  if (pattern === host) return Number.POSITIVE_INFINITY
+  return pattern.startsWith('*.') && host.endsWith(pattern.slice(1)) && host.length >= pattern.length
+    ? pattern.length : -1
+}
+
 /** SHA-256 in hexadecimal digits. The caller provides it, because a pure package cannot import `node:crypto`. */
 type Digest = (text: string) => string
 

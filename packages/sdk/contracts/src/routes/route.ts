@@ -6,6 +6,8 @@ import { defineTopic } from '../topic.ts'
 /** A route keeps only a few purges, because each request is compared with all of them. */
 export const PURGES_MAX = 32
 
+export const DIRECTIVES_MAX = 32
+
 /** A path, as in a route, and all below it. */
 const purge = z.strictObject({ path: z.string().max(512), number: z.int().min(1) })
 export type Purge = z.output<typeof purge>
@@ -39,7 +41,7 @@ export const routeSettings = {
     .default(false),
   bodyMiB: z.int().min(1).max(1_048_576).describe('Largest body of a request.').default(100),
   maintenance: line.describe('Answer all requests with this text and status 503.').default(''),
-  directives: z.array(line).max(32).describe('Directives of nginx.').default([]),
+  directives: z.array(line).max(DIRECTIVES_MAX).describe('Directives of nginx.').default([]),
   test: z.string().max(600)
     .describe('Request that an instance must answer before it gets traffic, such as "GET /healthz 204".').default(''),
   rate: z.string().max(40).describe('Most requests in a time, such as 100/s or 5/m; "" for no limit.').default(''),

@@ -57,6 +57,10 @@ export async function askToApply (context: Context, request: ApplyRequest, optio
   try {
     return await askDeployer(context, 'app-apply', request, options)
   } catch (error) {
+    if (declinesKey(error, 'auth')) {
+      const message = 'release 0.1.4 knows no auth; upgrade all nodes, and run: hivemind upgrade finish'
+      throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
+    }
     const { project, ...others } = request
     if (project !== undefined && declinesKey(error, 'project')) return await askToApply(context, others, options)
     if (!declinesKey(error, 'safeguards')) throw error

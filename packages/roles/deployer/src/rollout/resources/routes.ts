@@ -8,10 +8,12 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type ApplicationSettings, isMoving, isUdp, lifeOf, PRIVATE_NETWORKS, type Purge, ROUTE, type RouteGroup,
-  TCP_IDLE_SECONDS
+  type ApplicationSettings, bySpecificity, isMoving, isUdp, lifeOf, type Match, type Purge, ROUTE, type RouteGroup,
+  routeEntryOf, TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
+import { planRecord } from '../../access/records.ts'
+import { ReleaseAccess } from '../../access/release-access.ts'
 import { supportsHolds } from '../../compat.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { groupName, ingressesOf, TAGS } from '../../state/names.ts'
@@ -22,7 +24,7 @@ import type { RolloutState, RouteOwner } from '../model/rollout-state.ts'
 import { areLoaded, instanceName, routeOf } from '../services/gates.ts'
 import { leadsTo } from '../services/offers.ts'
 import type { ServicePlan } from '../services/service-plan.ts'
-import { withoutSettings, withSettings } from './route-settings.ts'
+import { withSettings } from './route-settings.ts'
 
 type Definition = ResourceRow['definition']
 
@@ -48,17 +50,35 @@ export interface RoutesPlan extends Planned {
 export function planRoutes (plans: readonly ServicePlan[], rollout: RolloutState): RoutesPlan {
   const claims = claimsOf(plans, rollout)
   const present = rollout.snapshot.ownedBy(rollout.name, ROUTE.name)
+  const access = accessOf(rollout)
+  const records = new Map(present.map(row => [row, planRecord(row, rollout)]))
+  // Routes leave only when their rules are recorded. A specific route comes before a general one and leaves after it,
+  // because the general one would serve its paths without its rules.
+  const unclaimed = present.filter(({ keys }) => !keys.some(key => claims.has(key)))
+    .sort((one, other) => specificFirst(routeEntryOf(other.definition), routeEntryOf(one.definition)))
+  const leaving = unclaimed.some(row => records.get(row) !== undefined) ? [] : unclaimed
+  const claimed = [...claims.values()].sort(([one], [other]) => specificFirst(one.ingress.match, other.ingress.match))
   const operations = [
-    ...present.filter(({ keys }) => !keys.some(key => claims.has(key))).map(row => remove(row, 'no service has it')),
-    ...[...claims.values()].flatMap(forRoute => planRoute(forRoute, rollout))
+    ...[...records.values()].flatMap(operation => operation ?? []),
+    ...leaving.map(row => remove(row, 'no service has it')),
+    ...claimed.flatMap(forRoute => planRoute(forRoute, access, rollout))
   ]
   return { operations, isSettled: areLoaded(present, rollout) && operations.length === 0 }
 }
 
-function planRoute (claims: Claims, rollout: RolloutState): readonly Operation[] {
+const specificFirst = (one: Match, other: Match): number =>
+  Number(one.host.startsWith('*')) - Number(other.host.startsWith('*')) || bySpecificity(one, other)
+
+function accessOf ({ name, application, release, target, fallback, isTrial, snapshot }: RolloutState): ReleaseAccess {
+  const [former, next] = [[...(isTrial ? fallback : target).values()], [...target.values()]]
+  const origin = isTrial ? application?.releases.get(release)?.origin : undefined
+  return new ReleaseAccess(name, { former, next, origin }, snapshot)
+}
+
+function planRoute (claims: Claims, access: ReleaseAccess, rollout: RolloutState): readonly Operation[] {
   const [{ ingress, rank, plan }] = claims
   const row = routeOf(ingress, rollout)
-  const definition = withPurge(definitionOf(claims, row, rollout), row?.definition)
+  const definition = withPurge(definitionOf(claims, row, access, rollout), row?.definition)
   // The balancers name this service as the cause of an outage.
   const tags = { ...row?.tags, [TAGS.app]: rollout.name, [TAGS.service]: plan.service.name }
   if (row === undefined) {
@@ -102,17 +122,19 @@ function rankOf (version: ServiceVersion, { current, service: { target, fallback
  * The definition that a route should have. It keeps what people have set with `route change` and the file does not
  * name, including their own list of allowed networks.
  */
-function definitionOf (claims: Claims, present: ResourceRow | undefined, rollout: RolloutState): Definition {
-  const { match, isHttp, isPublic } = claims[0].ingress
-  const { allow, hold: _hold, ...others } =
-    withoutSettings(present?.definition ?? (isHttp || isUdp(match) ? {} : { timeoutSeconds: TCP_IDLE_SECONDS }))
-  const isOwnList = listOf(allow).length === 0 || isDeepStrictEqual(allow, PRIVATE_NETWORKS)
+function definitionOf (
+  claims: Claims, present: ResourceRow | undefined, access: ReleaseAccess, rollout: RolloutState
+): Definition {
+  const [{ ingress, plan }] = claims
+  const { match, isHttp } = ingress
+  const { hold: _hold, ...others } = access.definitionOf(plan.service.name, ingress, present)
+  const isNewTcp = present === undefined && !isHttp && !isUdp(match)
   // A TCP route gets no empty groups: each change reloads nginx, and there are no figures to keep.
   const groups = allGroupsOf(claims, rollout).filter(({ weight }) => isHttp || weight > 0)
   const hold = isHttp && present !== undefined && holdsRequests(present, claims, rollout)
   return withSettings({
     ...others, ...match, to: targetOf(claims[0], present, rollout), test: testOf(claims, present), groups,
-    ...isOwnList ? !isPublic && { allow: PRIVATE_NETWORKS } : { allow }, ...hold && { hold }
+    ...isNewTcp && { timeoutSeconds: TCP_IDLE_SECONDS }, ...hold && { hold }
   }, settingsOf(claims, rollout))
 }
 

@@ -1,0 +1,120 @@
+/** What a plan and a status say about who gets in at the routes of an application. Pure. */
+import { isDeepStrictEqual } from 'node:util'
+import {
+  accessIn, audienceOf, type Exposure, exposuresOf, isAccessRule, isRestricted, isSameAccess, matchText, openingsOf,
+  openSiblingLine, ROUTE, RouteTable, routeEntryOf, routeSettings, TCP_IDLE_SECONDS
+} from '@hivemind/contracts'
+import { coversApp, type ResourceRow, type TokenScope } from '@hivemind/role'
+import { supportsRouteAccess } from '../compat.ts'
+import { ACCESS_RECORD, type Release } from '../kinds.ts'
+import { listed } from '../lists.ts'
+import { withoutSettings } from '../rollout/resources/route-settings.ts'
+import { type NamedSpec, servicesOf } from '../state/applications.ts'
+import { ingressesOf, TAGS } from '../state/names.ts'
+import { listOf, Snapshot } from '../state/snapshot.ts'
+import type { View } from '../view.ts'
+import { isPrivateList, lastingAccess } from './records.ts'
+import { ReleaseAccess } from './release-access.ts'
+
+/** @param routes - definitions; where there is none, the file tells */
+function exposuresWith (services: readonly NamedSpec[], routes: ReadonlyArray<ResourceRow['definition']>): Exposure[] {
+  const audiences = new Map(routes.map(routeEntryOf).map(one => [matchText(one), audienceOf(one.access)]))
+  return exposuresOf(services).map(one => ({ ...one, to: audiences.get(one.at) ?? one.to }))
+}
+
+/** Who gets in now. @param routes - at least those of the application */
+export const presentExposures = (services: readonly NamedSpec[], routes: readonly ResourceRow[]): Exposure[] =>
+  exposuresWith(services, routes.map(({ definition }) => definition))
+
+/** The options of a route that a command has set, apart from its access rules. */
+function optionsIn (definition: ResourceRow['definition']): string[] {
+  const { to: _to, test: _test, auth: _auth, allow: _allow, ...fields } = withoutSettings(definition)
+  const options: typeof fields =
+    { ...fields, directives: listOf<string>(fields['directives']).filter(text => !isAccessRule(text)) }
+  const isTcp = String(fields['host']).startsWith('tcp:')
+  return Object.entries(routeSettings).flatMap(([name, field]) => {
+    const usual = isTcp && name === 'timeoutSeconds' ? TCP_IDLE_SECONDS : field.safeParse(undefined).data
+    return name in options && !isDeepStrictEqual(options[name], usual) ? name : []
+  })
+}
+
+/** A refused plan may name any host, so it must tell a deployer token nothing about the routes of others. */
+export const withRoutesIn = (scope: TokenScope | undefined, view: View): View => ({
+  ...view,
+  resources: view.resources.filter(({ kind, tags }) =>
+    kind === ROUTE.name ? coversApp(scope, tags[TAGS.app]) : scope === undefined || kind !== ACCESS_RECORD.name)
+})
+
+export interface AccessForecast {
+  readonly exposed: readonly Exposure[]
+  /** Each completes "this ...". */
+  readonly losses: readonly string[]
+  readonly notes: readonly string[]
+}
+
+/** Who gets in once these services serve. */
+export function forecastAccess (
+  { app, origin }: Pick<Release, 'app' | 'origin'>, next: readonly NamedSpec[], view: View
+): AccessForecast {
+  const snapshot = new Snapshot(view)
+  const routes = routesAfter(app, origin, next, snapshot)
+  const own = snapshot.ownedBy(app, ROUTE.name)
+  const staying = new Set(routes.map(({ present }) => present))
+  const leaving = own.filter(row => !staying.has(row))
+  const entriesOf = (rows: readonly ResourceRow[]) => rows.map(({ definition }) => routeEntryOf(definition))
+  const foreign = entriesOf(view.resources.filter(({ kind, tags }) => kind === ROUTE.name && tags[TAGS.app] !== app))
+  const before = new RouteTable([...foreign, ...entriesOf(own)])
+  const after = new RouteTable([...foreign, ...routes.map(({ entry }) => entry)])
+  const changed =
+    routes.filter(one => !one.present || !isSameAccess(accessIn(one.present.definition), one.entry.access))
+  const forgotten = supportsRouteAccess(view) ? [] : leaving.filter(row => isRestricted(lastingAccess(row)))
+  const others = new Set(foreign.filter(({ host }) => !host.startsWith('*')))
+  const hasNeighbours = [...snapshot.applications.keys()].some(name => name !== app)
+  const textsOf = (some: typeof routes): string[] => some.map(({ entry }) => matchText(entry))
+  return {
+    exposed: exposuresWith(next, routes.map(({ definition }) => definition)),
+    losses: [
+      ...openingsOf(before, after, [...changed.map(({ entry }) => entry), ...entriesOf(leaving)]),
+      ...routes.flatMap(({ entry, inherited }) =>
+        inherited?.unlike && !isRestricted(entry.access) ? openSiblingLine(entry, inherited.unlike) : []),
+      ...routes.flatMap(({ entry, present }) => {
+        const former = present === undefined ? before.serving(entry) : undefined
+        return former !== undefined && others.has(former) && former.path !== entry.path
+          ? `takes ${matchText(entry)} from the route ${matchText(former)}, which is not part of ${app}`
+          : []
+      }),
+      ...leaving.flatMap(({ definition }) => listed(
+        `forgets what "route change" has set on ${matchText(routeEntryOf(definition))}`, optionsIn(definition))),
+      ...listed('forgets the access rules of these routes, because "hivemind upgrade finish" has not run',
+        entriesOf(forgotten).map(matchText))
+    ],
+    notes: [
+      ...listed('other applications reach these too, because containers have private addresses',
+        textsOf(routes.filter(({ present, entry }) => hasNeighbours && !present && isPrivateList(entry.access.allow)))),
+      ...listed('these inherit a password or networks, which "hivemind route change" can remove',
+        textsOf(routes.filter(({ ingress, inherited, entry }) => inherited && isRestricted(entry.access) &&
+          isRestricted({ ...inherited.access, auth: entry.access.auth === ingress.auth ? '' : entry.access.auth })))),
+      ...listed('these keep the password that they have, so "auth" has no effect on them',
+        textsOf(routes.filter(({ ingress, entry, hasNewAuth }) => hasNewAuth && ingress.auth !== entry.access.auth)))
+    ]
+  }
+}
+
+function routesAfter (app: string, origin: Release['origin'], next: readonly NamedSpec[], snapshot: Snapshot) {
+  const application = snapshot.applications.get(app)
+  const former = application === undefined ? [] : servicesOf(application, application.app.serving)
+  const filed = new Map(former.flatMap(one => ingressesOf(app, one)).map(({ key, auth }) => [key, auth]))
+  const access = new ReleaseAccess(app, { former, next, origin }, snapshot)
+  return next.flatMap(service => ingressesOf(app, service).map(ingress => {
+    const { key, match, offer, settings, auth } = ingress
+    const row = snapshot.routeWith(key)
+    const present = row?.tags[TAGS.app] === app ? row : undefined
+    const definition =
+      { ...access.definitionOf(service.name, ingress, present), ...settings, ...match, to: [`service:${offer}`] }
+    return {
+      ingress, present, definition, entry: routeEntryOf(definition),
+      hasNewAuth: auth !== undefined && auth !== filed.get(key),
+      inherited: present === undefined ? access.inheritance(service.name, ingress) : undefined
+    }
+  }))
+}

@@ -1,0 +1,56 @@
+/**
+ * Records the access rules of each restricted route of an application, so that a route which returns gets them again:
+ * after a rollback, after its removal, or in another application. Pure.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import {
+  type Access, accessIn, isRestricted, OPEN_ACCESS, PRIVATE_NETWORKS, ROUTE, routeEntryOf, routeName
+} from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import { supportsRouteAccess } from '../compat.ts'
+import { ACCESS_RECORD } from '../kinds.ts'
+import { change, create, type Operation, remove } from '../rollout/model/operations.ts'
+import type { RolloutState } from '../rollout/model/rollout-state.ts'
+import { withoutSettings } from '../rollout/resources/route-settings.ts'
+import type { Inventory } from '../state/inventory.ts'
+import { sha256 } from '../state/names.ts'
+
+/** The most records of routes that no longer exist. */
+export const UNUSED_RECORDS_MAX = 2_000
+
+/** Exactly this list stands for `public: false`, and so follows the file. */
+export const isPrivateList = (allow: unknown): boolean => isDeepStrictEqual(allow, PRIVATE_NETWORKS)
+
+export const withoutPrivateList = (access: Access): Access =>
+  isPrivateList(access.allow) ? { ...access, allow: [] } : access
+
+/** The rules of a route without the networks that its file names. */
+export const lastingAccess = ({ definition }: ResourceRow): Access =>
+  withoutPrivateList(accessIn(withoutSettings(definition)))
+
+const recordNameOf = ({ definition }: ResourceRow): string => routeName(routeEntryOf(definition), sha256)
+
+/** @returns undefined if the record of this route is up to date */
+export function planRecord (route: ResourceRow, rollout: RolloutState): Operation | undefined {
+  const { snapshot, application, isRemoving } = rollout
+  if (!supportsRouteAccess(snapshot.view)) return undefined
+  const name = recordNameOf(route)
+  const record = snapshot.find(ACCESS_RECORD.name, name)
+  const access = isRemoving && application?.app.preview !== undefined ? OPEN_ACCESS : lastingAccess(route)
+  if (!isRestricted(access)) return record && remove(record, 'its route has no rules to keep', route.changedIndex)
+  const [definition, reason] = [{ app: rollout.name, ...access }, 'its route has these access rules']
+  if (record === undefined) return create(ACCESS_RECORD.name, name, { definition }, reason, route.changedIndex)
+  if (isDeepStrictEqual(record.definition, definition)) return undefined
+  return change(record, { definition }, reason, route.changedIndex)
+}
+
+/** The application with the most unused records loses its oldest first, so that it cannot push out those of others. */
+export function surplusRecords ({ rows }: Pick<Inventory, 'rows'>): ResourceRow[] {
+  if (rows(ACCESS_RECORD.name).length <= UNUSED_RECORDS_MAX) return []
+  const used = new Set(rows(ROUTE.name).map(recordNameOf))
+  const unused = rows(ACCESS_RECORD.name).filter(({ name }) => !used.has(name))
+    .sort((one, other) => (other.changedIndex ?? 0) - (one.changedIndex ?? 0))
+  return [...Map.groupBy(unused, ({ definition }) => definition['app']).values()]
+    .flatMap(own => own.map((row, age) => ({ row, age }))).sort((one, other) => one.age - other.age)
+    .slice(UNUSED_RECORDS_MAX).map(({ row }) => row)
+}

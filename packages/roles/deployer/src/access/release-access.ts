@@ -1,0 +1,148 @@
+/**
+ * Decides the access rules that the routes of a release get. The planner writes them in the same entry that creates a
+ * route, and a plan shows them beforehand. Pure.
+ */
+import {
+  type Access, APPLICATION_USERS_PREFIX, accessFields, accessIn, type Inheritance, isRestricted, OPEN_ACCESS,
+  PRIVATE_NETWORKS, ROUTE, type RouteEntry, RouteTable, routeEntryOf, withInherited
+} from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import { supportsRouteAccess } from '../compat.ts'
+import { ACCESS_RECORD, type Release } from '../kinds.ts'
+import { withoutSettings } from '../rollout/resources/route-settings.ts'
+import type { NamedSpec } from '../state/applications.ts'
+import { type Ingress, ingressesOf, TAGS, usersPrefix, usersSecretsOf } from '../state/names.ts'
+import { listOf, type Snapshot } from '../state/snapshot.ts'
+import { isPrivateList, lastingAccess, withoutPrivateList } from './records.ts'
+
+export interface Succession {
+  /** The services of the release that serves, and of the one that follows it. Outside a trial they are the same. */
+  readonly former: readonly NamedSpec[]
+  readonly next: readonly NamedSpec[]
+  readonly origin: Release['origin'] | undefined
+}
+
+/** A route from which others may inherit. */
+interface Source extends RouteEntry { readonly row: ResourceRow }
+
+interface Sources {
+  readonly table: RouteTable
+  readonly own: readonly Source[]
+  /** The routes that come with the next release and have `auth`. */
+  readonly coming: RouteTable
+}
+
+const entryOf = ({ match, offer, auth = '' }: Ingress): RouteEntry =>
+  ({ ...match, target: `service:${offer}`, access: { ...OPEN_ACCESS, auth } })
+
+export class ReleaseAccess {
+  readonly #app: string
+  readonly #snapshot: Snapshot
+  readonly #succession: Succession
+  readonly #former: ReadonlyMap<string, Ingress>
+  readonly #next: ReadonlyMap<string, Ingress>
+  /** Only a new route needs them. */
+  #sources: Sources | undefined
+
+  constructor (app: string, succession: Succession, snapshot: Snapshot) {
+    const byKey = (services: readonly NamedSpec[]) =>
+      new Map(services.flatMap(one => ingressesOf(app, one)).map(ingress => [ingress.key, ingress]))
+    this.#app = app
+    this.#snapshot = snapshot
+    this.#succession = succession
+    this.#former = byKey(succession.former)
+    this.#next = byKey(succession.next)
+  }
+
+  /** The definition of a route with its access rules, before the settings of its file are laid over it. */
+  definitionOf (service: string, ingress: Ingress, present: ResourceRow | undefined): ResourceRow['definition'] {
+    const { allow, auth: had = '', ...others } =
+      withoutSettings(present?.definition ?? accessFields(this.inheritance(service, ingress).access))
+    const auth = this.#passwordOf(ingress, String(had))
+    const followsFile = listOf(allow).length === 0 || isPrivateList(allow)
+    return {
+      ...others, ...followsFile ? !ingress.isPublic && { allow: PRIVATE_NETWORKS } : { allow },
+      ...auth !== '' && { auth }
+    }
+  }
+
+  /** What a route that does not exist begins with. Its own last rules come before those of other routes. */
+  inheritance (service: string, ingress: Ingress): Inheritance {
+    const isKnown = this.#former.has(ingress.key) && supportsRouteAccess(this.#snapshot.view)
+    const inherited = isKnown ? { access: OPEN_ACCESS } : this.#fromOthers(service, ingress)
+    const access = withInherited(accessFields(this.#recorded(ingress)), inherited.access)
+    // The balancers refuse a route that has both a list of networks and directives about addresses.
+    const hasFiledList = ingress.settings?.allow !== undefined || (!ingress.isPublic && access.allow.length === 0)
+    return { ...inherited, access: hasFiledList ? { ...access, directives: [] } : access }
+  }
+
+  #isOwn (secret: string): boolean { return secret.startsWith(usersPrefix(this.#app)) }
+
+  /**
+   * A file replaces only its own password. That arrives before any new replica gets requests. It leaves only when an
+   * applied file that has dropped it takes over the route, so a rollback keeps it.
+   *
+   * @param ingress - of the revision that has the route now
+   */
+  #passwordOf ({ key, auth }: Ingress, present: string): string {
+    if (present !== '' && !this.#isOwn(present)) return present
+    const before = this.#former.get(key)
+    const isDropped = before === undefined
+      ? auth === ''
+      : this.#succession.origin === 'apply' && (auth === '' ? before.auth !== '' : before.auth === present)
+    return auth || this.#next.get(key)?.auth || (isDropped ? '' : present)
+  }
+
+  /** The users of a file may have ended with their application, and they yield to those of the route's new file. */
+  #recorded ({ route, auth }: Ingress): Access {
+    const access = accessIn(this.#snapshot.find(ACCESS_RECORD.name, route)?.definition ?? {})
+    if (!access.auth.startsWith(APPLICATION_USERS_PREFIX)) return access
+    const owner = [...this.#snapshot.applications].find(([name]) => access.auth.startsWith(usersPrefix(name)))
+    const exists = [...owner?.[1].revisions.values() ?? []]
+      .some(({ app, spec }) => usersSecretsOf(app, spec).includes(access.auth))
+    return exists && !auth ? access : { ...access, auth: '' }
+  }
+
+  #fromOthers (service: string, ingress: Ingress): Inheritance {
+    this.#sources ??= this.#findSources()
+    const { table, own, coming } = this.#sources
+    const found = table.inheritance(entryOf(ingress), this.#siblingsOf(service, own))
+    // A copy of the file's own list would stay when the file drops that list.
+    const row = ingress.settings?.allow === undefined ? undefined : own.find(one => one === found.from)?.row
+    const access = row === undefined ? found.access : { ...found.access, allow: lastingAccess(row).allow }
+    const from = access.auth === '' && !ingress.auth ? coming.serving(ingress.match) : undefined
+    return from === undefined ? { ...found, access } : { from, access: { ...access, auth: from.access.auth } }
+  }
+
+  /** A service without routes may be a renamed one, and so follows the services that the release removes. */
+  #siblingsOf (service: string, own: readonly Source[]): readonly Source[] {
+    const serviceOf = ({ row }: Source): string | undefined => row.tags[TAGS.service]
+    const served = own.filter(({ row }) => row.keys.some(key => this.#former.has(key)))
+    const staying = new Set<unknown>(this.#succession.next.map(({ name }) => name))
+    return [
+      served.filter(one => serviceOf(one) === service), served.filter(one => !staying.has(serviceOf(one))),
+      own.filter(one => serviceOf(one) === service)
+    ].find(({ length }) => length > 0) ?? []
+  }
+
+  #findSources (): Sources {
+    const own = this.#snapshot.ownedBy(this.#app, ROUTE.name).flatMap(row => this.#ownSource(row) ?? [])
+    // In another order, the private networks of somebody else's route are not taken for this file's `public: false`.
+    const foreign = this.#snapshot.view.resources
+      .filter(({ kind, tags }) => kind === ROUTE.name && tags[TAGS.app] !== this.#app)
+      .map(({ definition }) => routeEntryOf({ ...definition, allow: listOf(definition['allow']).toSorted() }))
+    const coming = [...this.#next.values()].filter(({ key, auth }) => auth && !this.#former.has(key))
+    return { own, table: new RouteTable([...own, ...foreign]), coming: new RouteTable(coming.map(entryOf)) }
+  }
+
+  /** The routes of one release appear in any order, so what the file says about a new one is not passed on here. */
+  #ownSource (row: ResourceRow): Source | undefined {
+    const entry = { ...routeEntryOf(row.definition), row }
+    const [next] = row.keys.flatMap(key => this.#next.get(key) ?? [])
+    const auth = next === undefined ? entry.access.auth : this.#passwordOf(next, entry.access.auth)
+    if (next === undefined || this.#former.has(next.key))
+      return { ...entry, access: { ...withoutPrivateList(entry.access), auth } }
+    const access = { ...lastingAccess(row), auth: this.#isOwn(auth) ? '' : auth }
+    return isRestricted(access) ? { ...entry, access: { ...access, auth } } : undefined
+  }
+}

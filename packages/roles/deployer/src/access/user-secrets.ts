@@ -1,0 +1,83 @@
+/**
+ * Copies the users that `auth` names from the private part of a service to a secret of their own. So balancers read
+ * names and hashes, and nothing else of the application. A route admits nobody until its secret exists.
+ */
+import { type PrivatePart, parseUsers, ROUTE } from '@hivemind/contracts'
+import type { Context } from '@hivemind/role'
+import { supportsRouteAccess } from '../compat.ts'
+import { readPrivateParts } from '../orders/private-parts.ts'
+import type { WantedService } from '../releases/draft.ts'
+import { readSecret, type SecretStore } from '../secrets.ts'
+import { ownValue, servicesOf } from '../state/applications.ts'
+import { currentRelease } from '../state/history.ts'
+import type { Inventory } from '../state/inventory.ts'
+import { usersSecretName, usersSecretsOf } from '../state/names.ts'
+import { Snapshot } from '../state/snapshot.ts'
+import type { View } from '../view.ts'
+
+const RETRY_MS = 2_000
+
+/** @throws {SyntaxError} */
+const usersIn = ({ secrets }: PrivatePart, name: string): string =>
+  parseUsers(Buffer.from(ownValue(secrets, name) ?? '', 'base64').toString())
+
+export function usersRefusals (services: readonly WantedService[], view: View): string[] {
+  const namesIn = ({ spec }: WantedService): string[] => [...new Set(spec.routes.flatMap(({ auth }) => auth ?? []))]
+  return services.flatMap(service => namesIn(service).flatMap(name => {
+    if (!supportsRouteAccess(view))
+      return `service ${service.name}: release 0.1.4 knows no auth; upgrade all nodes, and run: hivemind upgrade finish`
+    try {
+      if (name !== '') usersIn(service.private, name)
+      return []
+    } catch (error) { return `service ${service.name}: the secret ${name} of auth: ${(error as Error).message}` }
+  }))
+}
+
+/** A secret is pruned with the last revision that names it. So one such revision stays while a route has the secret. */
+export function revisionsWithUsers ({ rows, applications }: Inventory): string[] {
+  const newest = new Map<unknown, string>([...applications.values()].flatMap(({ revisions }) => [...revisions])
+    .sort(([, one], [, other]) => one.number - other.number)
+    .flatMap(([name, { app, spec }]) => usersSecretsOf(app, spec).map(secret => [secret, name] as const)))
+  return rows(ROUTE.name).flatMap(({ definition }) => newest.get(definition['auth']) ?? [])
+}
+
+/** The secret of a private part, and the name of the users in it. */
+interface Source { readonly secret: string, readonly auth: string }
+
+/** By the name of the copy. A release on trial overrides the one that serves. */
+const sourcesIn = (view: View): ReadonlyMap<string, Source> =>
+  new Map([...new Snapshot(view).applications].flatMap(([name, application]) =>
+    [application.app.serving, currentRelease(application.app)].flatMap(release => servicesOf(application, release))
+      .flatMap(({ spec, secret }) =>
+        spec.routes.flatMap(({ auth }) => auth ? [[usersSecretName(name, auth), { secret, auth }] as const] : []))))
+
+async function copyUsers (name: string, source: Source, store: SecretStore): Promise<void> {
+  const part = (await readPrivateParts(store, [source])).get(source.secret)
+  if (part === undefined) throw new Error('the secret of its service cannot be read')
+  const users = usersIn(part, source.auth)
+  if (users !== await readSecret(store, name, text => text)) await store.writeSecret(name, users, ['nginx'])
+}
+
+export class UserSecrets {
+  /** The copies that are known to be right. Another holder may have written them, so each key has the fence. */
+  #copied: ReadonlySet<string> = new Set()
+  #isSettled = true
+
+  get isSettled (): boolean { return this.#isSettled }
+
+  async write (context: SecretStore & Pick<Context<unknown, View>, 'view' | 'fence' | 'again' | 'log'>): Promise<void> {
+    const [sources, copied] = [sourcesIn(context.view), new Set<string>()]
+    for (const [name, source] of sources) {
+      const key = `${context.fence} ${name} ${source.secret}`
+      try {
+        if (!this.#copied.has(key)) await copyUsers(name, source, context)
+        copied.add(key)
+      } catch (error) {
+        if (this.#isSettled) context.log('warn', `secret ${name} cannot be written yet: ${(error as Error).message}`)
+        context.again(Date.now() + RETRY_MS)
+      }
+    }
+    this.#copied = copied
+    this.#isSettled = copied.size === sources.size
+  }
+}

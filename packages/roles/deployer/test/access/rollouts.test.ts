@@ -1,0 +1,133 @@
+/** Goal: no write of a rollout opens a restricted route, and the plan has said who gets in. */
+import { accessIn, audienceOf, PRIVATE_NETWORKS, parseMatch, serviceSpec } from '@hivemind/contracts'
+import t, { type Test } from 'tap'
+import { forecastAccess, presentExposures } from '../../src/access/forecast.ts'
+import { surplusRecords, UNUSED_RECORDS_MAX } from '../../src/access/records.ts'
+import { usersSecretName } from '../../src/state/names.ts'
+import { type Drafts, ModelClient } from '../model/client.ts'
+import { Model } from '../model/model.ts'
+import { rollOut, routeOf } from '../model/shop.ts'
+
+const RULES = { auth: 'nginx.staff', allow: ['192.0.2.0/24'] }
+const STAFF = usersSecretName('shop', 'staff')
+
+const at = (match: string, fields: object = {}) => ({ ...parseMatch(match), port: 80, ...fields })
+const site = (...routes: Array<ReturnType<typeof at>>): Drafts => ({ web: { routes } })
+const audiences = ({ log }: Model) =>
+  Object.fromEntries(log.ofKind('route').map(({ name, definition }) => [name, audienceOf(accessIn(definition))]))
+
+/** Roll a release out, and compare the result with its plan. */
+async function apply (t: Test, model: Model, drafts: Drafts) {
+  const services =
+    Object.entries(drafts).map(([name, one]) => ({ name, spec: serviceSpec.parse({ image: 'x', ...one }) }))
+  const forecast = forecastAccess({ app: 'shop', origin: 'apply' }, services, model.view)
+  await rollOut(model, drafts)
+  t.equal(model.client.app.rollout?.outcome, 'succeeded')
+  t.strictSame(forecast.exposed, presentExposures(services, model.log.ofKind('route')))
+  return forecast
+}
+
+/** A site whose route `a.test` has got its rules from a command. */
+async function restricted (drafts = site(at('a.test'))): Promise<Model> {
+  const model = new Model()
+  await rollOut(model, drafts)
+  for (const row of model.log.ofKind('route')) if (row.name === 'a.test') model.log.change(row, RULES)
+  return model
+}
+
+/** Collects the passwords in all writes of routes from now on. */
+function writtenPasswords (model: Model): ReadonlySet<unknown> {
+  const passwords = new Set<unknown>()
+  model.fault = ({ body }) => {
+    if ('definition' in body && 'host' in body.definition) passwords.add(body.definition['auth'])
+    return null
+  }
+  return passwords
+}
+
+t.test('a new path, a second host, a mistyped host and its rollback are never open', async t => {
+  const model = await restricted()
+  const passwords = writtenPasswords(model)
+  const plan = await apply(t, model, site(at('a.test'), at('a.test/api', { settings: { bodyMiB: 7 } }), at('b.test')))
+  t.match(plan.notes, [/these inherit .*: a.test\/api, b.test\/$/])
+  await apply(t, model, { renamed: { routes: [at('typo.test')] } })
+  model.client.rollback(1)
+  await model.reach('done')
+  t.strictSame([...passwords], [RULES.auth])
+  t.strictSame(audiences(model), { 'a.test': 'users with a password in the networks of allow' })
+})
+
+t.test('a route returns with its last rules, and an open one stays open', async t => {
+  const drafts = site(at('a.test'), at('a.test/open'))
+  const model = await restricted(drafts)
+  const before = audiences(model)
+  await apply(t, model, site(at('a.test/open')))
+  await apply(t, model, drafts)
+  t.strictSame(audiences(model), before)
+  for (const row of model.log.ofKind('route')) {
+    model.log.remove(row)
+    await model.wait(2_000)
+    t.strictSame(audiences(model), before)
+  }
+})
+
+t.test('the plan warns of a new host if the routes of its service differ', async t => {
+  const model = await restricted(site(at('a.test'), at('b.test')))
+  const drafts = site(at('a.test'), at('b.test'), at('c.test'))
+  t.match((await apply(t, model, drafts)).losses, [/^opens c.test\/ to everybody, while a.test\//])
+  t.strictSame((await apply(t, model, drafts)).losses, [])
+})
+
+t.test('the plan names the options that leave with a route, and a port that other applications reach', async t => {
+  const model = await restricted()
+  for (const row of model.log.ofKind('route')) model.log.change(row, { rate: '5/s', sticky: 'none' })
+  new ModelClient(model.log, 'blog').apply({ web: {} })
+  const { losses, notes } = await apply(t, model, { web: { ports: [{ published: 5432, target: 5432 }] } })
+  t.strictSame(losses, ['forgets what "route change" has set on a.test/: rate'])
+  t.match(notes, [/^other applications reach these too.*: tcp:5432$/])
+})
+
+t.test('a path below somebody else\'s route gets its rules, whatever the file says about users', async t => {
+  const model = new Model()
+  model.log.create('route', 'a.test', { host: 'a.test', to: ['service:x'], ...RULES, allow: PRIVATE_NETWORKS })
+  const { losses } = await apply(t, model, site(at('a.test/x', { auth: '' }), at('a.test/y', { auth: 'staff' })))
+  t.match(losses, [/^takes a.test\/x from the route a.test\//, /^takes a.test\/y/])
+  t.strictSame([...new Set(Object.values(audiences(model)))], ['users with a password in private networks'])
+  t.equal(routeOf(model, 'a.test_y')?.['auth'], RULES.auth)
+})
+
+t.test('a site with auth is never public, also not at the path of another service', async t => {
+  const model = new Model()
+  const passwords = writtenPasswords(model)
+  await apply(t, model, { ...site(at('a.test', { auth: 'staff' })), api: { routes: [at('a.test/api')] } })
+  t.strictSame([...passwords], [STAFF])
+})
+
+t.test('auth outlasts a rollback, and ends when an applied file drops or declines it', async t => {
+  const model = new Model()
+  await apply(t, model, site(at('a.test')))
+  await apply(t, model, site(at('a.test', { auth: 'staff' })))
+  model.client.rollback(1)
+  await model.reach('done')
+  t.equal(routeOf(model, 'a.test')?.['auth'], STAFF)
+  await apply(t, model, site(at('a.test', { auth: 'staff' }), at('a.test/hook', { auth: '' })))
+  t.strictSame(audiences(model), { 'a.test': 'users with a password', 'a.test_hook': 'everybody' })
+  t.strictSame((await apply(t, model, site(at('a.test')))).losses,
+    ['removes the password of a.test/, which opens it to everybody'])
+  t.strictSame([audiences(model), model.log.ofKind('hivemind-route-access')], [{ 'a.test': 'everybody' }, []])
+})
+
+t.test('auth never replaces or removes the password of a command', async t => {
+  const model = await restricted()
+  const passwords = writtenPasswords(model)
+  t.match((await apply(t, model, site(at('a.test', { auth: 'staff' })))).notes, [/"auth" has no effect/])
+  await apply(t, model, site(at('a.test')))
+  t.strictSame([...passwords], [RULES.auth])
+})
+
+t.test('an application with too many unused records loses its own oldest', async t => {
+  const { log } = new Model()
+  for (let index = 0; index <= UNUSED_RECORDS_MAX; index++)
+    log.create('hivemind-route-access', `r${index}`, { app: index === 0 ? 'shop' : 'blog' })
+  t.strictSame(surplusRecords({ rows: kind => log.ofKind(kind) }).map(({ name }) => name), ['r1'])
+})

@@ -1,0 +1,47 @@
+/** Goal: balancers get the hashes that `auth` names, and nothing else of an application. */
+import { type Plan, ROUTE_ACCESS, RUNTIME_OPTIONS } from '@hivemind/contracts'
+import { defineAsk, type Role } from '@hivemind/role'
+import t from 'tap'
+import * as z from 'zod'
+import { UserSecrets } from '../../src/access/user-secrets.ts'
+import type { OrderContext } from '../../src/orders/order.ts'
+import { usersSecretName } from '../../src/state/names.ts'
+import { ADMIN, compiled, Deployer, imageOf, OPERATOR } from '../deployer.ts'
+
+const lineOf = (user: string): string => `${user}:$6$salt$${'x'.repeat(86)}\n`
+
+async function apply (deployer: Deployer, users: string): Promise<Plan> {
+  const { name, services } = compiled({ web: { routes: [{ host: 'a.test', port: 80, auth: 'staff' }] } })
+  const part = { environment: { KEY: 'private' }, secrets: { staff: btoa(users) } }
+  const application = { name, services: services.map(one => ({ ...one, private: part })) }
+  deployer.upload(imageOf('v1'))
+  const { version } = await deployer.plan({ web: {} })
+  return await deployer.role.ask('app-apply', { application, version }, OPERATOR) as Plan
+}
+
+function upgraded (deployer = new Deployer()): Deployer {
+  deployer.role.apply({ capabilities: [RUNTIME_OPTIONS, ROUTE_ACCESS] })
+  return deployer
+}
+
+t.test('auth is refused before the upgrade is finished, and with a password in place of a hash', async t => {
+  await t.rejects(apply(new Deployer(), lineOf('ann')), /knows no auth.*upgrade finish/)
+  await t.rejects(apply(upgraded(), 'ann:hunter2'), /^(?!.*hunter2).*staff of auth: line 1: expected NAME:HASH/)
+})
+
+t.test('the copy follows the users of the release, also back from one that has failed', async t => {
+  const [users, written] = [new UserSecrets(), [] as unknown[]]
+  const copy = defineAsk(z.object({}), async (_, context: OrderContext) => {
+    await users.write({ ...context, writeSecret: async (...input) => { written.push(input) } })
+    return {}
+  })
+  const deployer = upgraded(new Deployer(role => ({ ...role, asks: { ...role.asks, copy } }) as Role))
+  const pass = async () => await deployer.role.ask('copy', {}, ADMIN)
+  for (const [user, outcome] of [['ann', 'succeeded'], ['bob', 'rolled-back']] as const) {
+    await apply(deployer, `# a comment\n${lineOf(user)}`)
+    await pass()
+    deployer.end(outcome)
+    await pass()
+  }
+  t.strictSame(written, ['ann', 'bob', 'ann'].map(user => [usersSecretName('shop', 'staff'), lineOf(user), ['nginx']]))
+})

@@ -1,0 +1,107 @@
+/** Keeps the access rules that a command does not name, and tells what a write of a route opens. Pure. */
+import {
+  type Access, APPLICATION_TAG, accessFields, accessIn, audienceOf, isAccessRule, isAddressRule, isRestricted, isStream,
+  lostRules, matchText, OPEN_ACCESS, openingsOf, openSiblingLine, ROUTE, type RouteEntry, RouteTable, routeEntryOf,
+  withInherited
+} from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import type { Route } from './route.ts'
+
+type Definition = ResourceRow['definition']
+
+export const entryOf = (route: Route): RouteEntry =>
+  routeEntryOf({ ...route, directives: route.directives.map(words => words.join(' ')) })
+
+const directivesIn = ({ directives }: Definition): readonly string[] => Array.isArray(directives) ? directives : []
+
+const inheritanceOf = (entry: RouteEntry, others: readonly RouteEntry[]) =>
+  new RouteTable(others).inheritance(entry, others.filter(({ target }) => target === entry.target))
+
+/** The fields of `route add` with the rules that they inherit, and a note if there are any. */
+export function withInheritedAccess (
+  fields: Definition, routes: readonly Route[]
+): { readonly fields: Definition, readonly notes: readonly string[] } {
+  const entry = routeEntryOf(fields)
+  const { access: inherited, from } = inheritanceOf(entry, routes.map(entryOf))
+  // A route with `return` can have no rules, and passes no request on.
+  if (from === undefined || directivesIn(fields).some(text => /^\W?return\b/.test(text))) return { fields, notes: [] }
+  const { auth, allow, directives } = entry.access
+  const named: Partial<Access> = { directives, ...'auth' in fields && { auth }, ...'allow' in fields && { allow } }
+  const access = withInherited(named, inherited)
+  const gained = lostRules(access, entry.access).join(' and ')
+  const all = [...access.directives, ...directivesIn(fields).filter(text => !isAccessRule(text))]
+  return gained === '' ? { fields, notes: [] } : {
+    fields: { ...fields, ...accessFields({ ...access, directives: all }) },
+    notes: [`inherits ${gained} of ${matchText(from)}; route change with --auth "" --allow "" --directives "" opens it`]
+  }
+}
+
+/** New directives leave those about addresses in place, unless the command names addresses or removes all. */
+export function withKeptRules (fields: Definition, before: Definition): Definition {
+  const given = directivesIn(fields)
+  if (given.length === 0 || given.some(isAddressRule) || accessIn(fields).allow.length > 0) return fields
+  const isKept = given.some(isAccessRule) ? isAddressRule : isAccessRule
+  return { ...fields, directives: [...directivesIn(before).filter(isKept), ...given] }
+}
+
+/** Notes for a route that has become stricter than those below it, which keep their own rules. */
+export function laxerRouteNotes (before: Definition, after: Definition, routes: readonly Route[]): string[] {
+  const entry = routeEntryOf(after)
+  if (lostRules(entry.access, accessIn(before)).length === 0) return []
+  const table = new RouteTable([entry])
+  return routes.map(entryOf)
+    .filter(one => one.target === entry.target || (one.host === entry.host && table.serving(one) !== undefined))
+    .filter(one => matchText(one) !== matchText(entry) && lostRules(entry.access, one.access).length > 0)
+    .map(one => `${matchText(one)} has its own route, and stays open to ${audienceOf(one.access)}`)
+}
+
+/** The fields that the deployer writes, besides the settings of the file. */
+const DEPLOYED_FIELDS = ['host', 'path', 'to', 'test', 'groups', 'hold', 'overridden', 'purges']
+
+/**
+ * The deployer creates a removed route again, and until then another route would serve its paths. So a restricted
+ * route of an application goes to that state in one write.
+ *
+ * @returns undefined for a route that is really removed
+ */
+export function resetDefinition ({ tags, definition }: ResourceRow): Definition | undefined {
+  const entry = routeEntryOf(definition)
+  if (tags[APPLICATION_TAG] === undefined || !isRestricted(entry.access)) return undefined
+  const filed = ROUTE.schema.shape.overridden.safeParse(definition['overridden']).data?.names ?? []
+  const names = [...DEPLOYED_FIELDS, ...filed, ...isStream(entry) ? ['timeoutSeconds'] : []]
+  const kept = Object.entries(definition).filter(([name]) => names.includes(name))
+  return { ...Object.fromEntries(kept), ...accessFields(entry.access) }
+}
+
+export const returningLine = ({ tags, definition }: ResourceRow): string =>
+  `only resets the options of ${matchText(routeEntryOf(definition))} and keeps its access rules, because the route ` +
+  `stays until it leaves the Compose file of ${tags[APPLICATION_TAG]}`
+
+/** @returns lines that complete "this ..." */
+export function routeLosses (
+  { before, after }: Readonly<Record<'before' | 'after', ResourceRow | null>>,
+  view: { readonly routes: readonly Route[] }
+): readonly string[] {
+  if ((before ?? after)?.kind !== ROUTE.name) return []
+  const others = view.routes.filter(({ id }) => id !== before?.id).map(entryOf)
+  const entriesOf = (row: ResourceRow | null): RouteEntry[] => row === null ? [] : [routeEntryOf(row.definition)]
+  const [old, next] = [entriesOf(before), entriesOf(after)]
+  const openings =
+    openingsOf(new RouteTable([...old, ...others]), new RouteTable([...next, ...others]), [...old, ...next])
+  if (after === null && before?.tags[APPLICATION_TAG] !== undefined) return [...openings, returningLine(before)]
+  if (openings.length > 0 || (before !== null && after !== null)) return openings
+  return [...old.flatMap(forgottenRules), ...next.flatMap(entry => newRouteLosses(entry, others))]
+}
+
+function forgottenRules (entry: RouteEntry): readonly string[] {
+  const lost = lostRules(entry.access, OPEN_ACCESS).join(' and ')
+  return lost === '' ? [] : [`forgets ${lost} of ${matchText(entry)}, also for a route that is added there later`]
+}
+
+function newRouteLosses (entry: RouteEntry, others: readonly RouteEntry[]): readonly string[] {
+  if (isRestricted(entry.access)) return []
+  if (isStream(entry))
+    return [`opens ${entry.target} at ${entry.host} to everybody who reaches a balancer; "allow" limits the clients`]
+  const { from, unlike = from } = inheritanceOf(entry, others)
+  return unlike === undefined ? [] : [openSiblingLine(entry, unlike)]
+}

@@ -1,0 +1,98 @@
+/** A write of a route keeps the access rules that it does not name, or says what it opens. */
+import { APPLICATION_TAG, accessIn, audienceOf, PRIVATE_NETWORKS, parseMatch } from '@hivemind/contracts'
+import t from 'tap'
+import {
+  laxerRouteNotes, resetDefinition, routeLosses, withInheritedAccess, withKeptRules
+} from '../../src/routes/protection.ts'
+import { type Route, readRoute } from '../../src/routes/route.ts'
+
+type Fields = Readonly<Record<string, unknown>>
+type Site = Readonly<Record<string, Fields>>
+
+const [auth, allow] = ['nginx.staff', ['10.0.0.0/8']]
+const OTHER = { to: ['service:other'] }
+
+const rowOf = (match: string, fields: Fields = {}) => ({
+  id: match, kind: 'route', name: match, tags: {}, parent: '', keys: [], version: 1,
+  definition: { ...parseMatch(match), to: ['service:web'], ...fields }
+})
+const routesOf = (site: Site): Route[] => Object.entries(site).map(entry => readRoute(rowOf(...entry)) as Route)
+
+t.test('a new route inherits the rules that it does not name', async t => {
+  const cases: ReadonlyArray<readonly [Site, string, Fields, Fields]> = [
+    [{ 'a.test': { auth, allow } }, 'a.test/api', OTHER, { auth, allow }],
+    [{ 'a.test': { auth, allow } }, 'a.test/api', { auth: '' }, { allow }],
+    [{ 'a.test': { auth, allow, directives: ['satisfy any'] } }, 'a.test/x', { allow }, { auth, allow }],
+    [{ 'a.test': { allow } }, 'a.test/x', { directives: ['deny 10.0.0.1'] },
+      { directives: ['deny 10.0.0.1', 'allow 10.0.0.0/8', 'deny all'] }],
+    [{ 'a.test': { auth } }, 'a.test/x', { directives: ['return 204'] }, {}],
+    [{ 'a.test': { auth }, 'a.test/open': {} }, 'a.test/open/x', {}, {}],
+    [{ 'a.test/*/admin': { auth } }, 'a.test/x/admin/y', OTHER, { auth }],
+    [{ '*.a.test': { auth } }, 'x.a.test', OTHER, { auth }],
+    [{ '*': { allow } }, 'b.test', OTHER, {}],
+    [{ 'a.test': { auth } }, 'b.test', {}, { auth }],
+    [{ 'a.test': { auth }, 'c.test': {} }, 'b.test', {}, {}],
+    [{ '*': { auth }, 'tcp:5000': { allow } }, 'tcp:5001', {}, { allow }]
+  ]
+  for (const [site, match, own, expected] of cases) {
+    const { fields } = withInheritedAccess(rowOf(match, own).definition, routesOf(site))
+    t.strictSame(accessIn(fields), accessIn(expected), `${match} beside ${JSON.stringify(site)}`)
+    t.type(readRoute(rowOf(match, fields)), 'object')
+  }
+})
+
+t.test('new directives keep a deny unless they name addresses or are empty', async t => {
+  const after = (...directives: string[]) =>
+    withKeptRules({ directives }, { directives: ['deny 192.0.2.1', 'expires 1h'] })['directives']
+  t.strictSame([after('gzip on'), after('deny ::1'), after()], [['deny 192.0.2.1', 'gzip on'], ['deny ::1'], []])
+})
+
+t.test('a write names what it opens', async t => {
+  const cases: ReadonlyArray<readonly [Site, string, Fields | null, RegExp]> = [
+    [{ 'a.test': { auth, allow } }, 'a.test', {},
+      /^removes the password and the allow list of a.test\/, .* everybody$/],
+    [{ 'a.test': { auth } }, 'a.test', { auth: 'nginx.others' }, /^$/],
+    [{ 'a.test': { auth, allow } }, 'a.test', { auth, allow, directives: ['satisfy any'] },
+      /^removes the password and/],
+    [{ 'a.test': { directives: ['deny ::1'] } }, 'a.test', {}, /^removes "deny ::1" of a.test/],
+    [{ 'a.test': { auth } }, 'a.test/api', {}, /^removes the password of a.test\/api,/],
+    [{ 'a.test': {}, 'a.test/admin': { auth } }, 'a.test/admin', null, /^removes the password of a.test\/admin,/],
+    [{ 'a.test/*/admin': { auth } }, 'a.test/x', {}, /^removes the password of a.test\/x\/admin,/],
+    [{ '*.a.test/admin': { auth } }, 'x.a.test', {}, /^removes the password of x.a.test\/admin,/],
+    [{ 'a.test': { auth } }, 'a.test', null, /^forgets the password of a.test/],
+    [{ 'a.test': { auth } }, 'b.test', {}, /^opens b.test\/ to everybody, while a.test\/ of the same service/],
+    [{}, 'tcp:5432', {}, /^opens service:web at tcp:5432 to everybody/],
+    [{}, 'tcp:5432', { allow }, /^$/],
+    [{}, 'a.test', {}, /^$/]
+  ]
+  for (const [site, match, fields, expected] of cases) {
+    const change = { before: match in site ? rowOf(match, site[match]) : null, after: fields && rowOf(match, fields) }
+    t.match(routeLosses(change, { routes: routesOf(site) }).join('\n'), expected)
+  }
+})
+
+t.test('a new password names the routes that it does not cover', async t => {
+  const routes = routesOf({ 'a.test': {}, 'a.test/api': OTHER, 'b.test': OTHER })
+  t.strictSame(laxerRouteNotes({}, rowOf('a.test', { auth }).definition, routes),
+    ['a.test/api has its own route, and stays open to everybody'])
+})
+
+t.test('the removal of an application\'s restricted route resets only its other options', async t => {
+  const row = rowOf('a.test', { auth, rate: '5/s', directives: ['gzip on', 'deny ::1'] })
+  t.strictSame(resetDefinition({ ...row, tags: { [APPLICATION_TAG]: 'shop' } }),
+    rowOf('a.test', { auth, directives: ['deny ::1'] }).definition)
+  t.equal(resetDefinition(row), undefined)
+})
+
+t.test('the audience follows the order in which nginx reads the rules', async t => {
+  const cases: ReadonlyArray<readonly [Fields, string]> = [
+    [{ allow: PRIVATE_NETWORKS }, 'private networks'],
+    [{ auth, allow }, 'users with a password in the networks of allow'],
+    [{ auth, allow, directives: ['satisfy any'] }, 'users with a password, and the networks of allow'],
+    [{ auth, directives: ['satisfy any', 'allow all'] }, 'everybody'],
+    [{ directives: ['allow all', 'deny all'] }, 'everybody'],
+    [{ directives: ['deny  "all";', 'allow ::1'] }, 'nobody'],
+    [{ directives: ['deny ::1'] }, 'everybody except the addresses of deny']
+  ]
+  for (const [fields, expected] of cases) t.equal(audienceOf(accessIn(fields)), expected)
+})

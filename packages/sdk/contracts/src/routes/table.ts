@@ -1,0 +1,113 @@
+/**
+ * Who gets in at each host and path, given all routes: what a new route inherits, and what a change opens. Commands,
+ * configuration files and releases all decide by this. Pure.
+ */
+import { type Access, accessIn, audienceOf, isRestricted, isSameAccess, lostRules, OPEN_ACCESS } from './access.ts'
+import { bySpecificity, hostRank, isStream, type Match, matchText } from './match.ts'
+
+export interface RouteEntry extends Match {
+  /** Equal for routes that lead to the same service or servers. */
+  readonly target: string
+  readonly access: Access
+}
+
+/** @param definition - of a route, which may be invalid */
+export const routeEntryOf = (definition: Readonly<Record<string, unknown>>): RouteEntry => ({
+  host: String(definition['host']), path: String(definition['path'] ?? '/'), access: accessIn(definition),
+  target: [definition['to']].flat().map(text => String(text).replace(/^(service:[^/]*).*/, '$1')).sort().join()
+})
+
+const segmentsOf = (path: string): string[] => path === '/' ? [] : path.split('/').slice(1)
+
+/** The path of the requests that match both patterns; undefined if there are none. */
+function commonPath (one: string, other: string): string | undefined {
+  const [ones, others] = [segmentsOf(one), segmentsOf(other)]
+  const segments = Array.from({ length: Math.max(ones.length, others.length) }, (_, index) => {
+    const [first = '*', second = '*'] = [ones[index], others[index]]
+    return first === '*' ? second : second === '*' || second === first ? first : undefined
+  })
+  return segments.includes(undefined) ? undefined : `/${segments.join('/')}`
+}
+
+/** The route for all other hosts guards nothing on a host that belongs to another service. */
+const areUnrelated = (one: Omit<RouteEntry, 'access'>, other: RouteEntry): boolean =>
+  (one.host === '*') !== (other.host === '*') && one.target !== other.target
+
+export interface Inheritance {
+  readonly access: Access
+  /** The route that has given them. */
+  readonly from?: RouteEntry
+  /** A restricted route of the same service, if nothing is inherited nevertheless. */
+  readonly unlike?: RouteEntry
+}
+
+export class RouteTable {
+  /** The most specific path comes first. */
+  readonly #byHost: ReadonlyMap<string, readonly RouteEntry[]>
+  readonly #wildcards: readonly string[]
+
+  constructor (entries: readonly RouteEntry[]) {
+    this.#byHost = Map.groupBy(entries.toSorted(bySpecificity), ({ host }) => host)
+    this.#wildcards = [...this.#byHost.keys()].filter(host => host.startsWith('*'))
+      .sort((one, other) => other.length - one.length)
+  }
+
+  /** The routes among which nginx chooses for a host. */
+  routesOf (host: string): readonly RouteEntry[] {
+    const isOwn = this.#byHost.has(host) || isStream({ host })
+    return this.#byHost.get(isOwn ? host : this.#wildcards.find(one => hostRank(one, host) >= 0) ?? '') ?? []
+  }
+
+  /** The route that gets the requests of a match, apart from those that more specific routes take. */
+  serving ({ host, path }: Match): RouteEntry | undefined {
+    return this.routesOf(host).find(route => commonPath(route.path, path) === path)
+  }
+
+  /**
+   * A new path gets the rules of the route that has served it. A new host or port gets those of its service's other
+   * routes, if they all have the same.
+   */
+  inheritance (route: Omit<RouteEntry, 'access'>, ofService: readonly RouteEntry[]): Inheritance {
+    const former = this.serving(route)
+    if (former !== undefined && isRestricted(former.access) && !areUnrelated(route, former))
+      return { access: former.access, from: former }
+    const siblings = ofService.filter(one => isStream(one) === isStream(route))
+    const from = siblings.find(({ access }) => isRestricted(access))
+    if (from === undefined || (former?.host === route.host && former.target === route.target))
+      return { access: OPEN_ACCESS }
+    return former?.host !== route.host && siblings.every(({ access }) => isSameAccess(access, from.access))
+      ? { access: from.access, from }
+      : { access: OPEN_ACCESS, unlike: from }
+  }
+}
+
+/** Paths with `*` can overlap in a number of ways that grows with the square of the routes. */
+const OVERLAPS_MAX = 500
+
+/**
+ * The hosts and paths at which a change lets more clients in.
+ *
+ * @param changed - the routes that are added, changed or removed
+ * @returns lines that complete "this ..."
+ */
+export function openingsOf (before: RouteTable, after: RouteTable, changed: readonly Match[]): string[] {
+  const places = new Map(changed.map(match => [matchText(match), match]))
+  for (const { host, path: own } of changed) {
+    for (const other of new Set([...before.routesOf(host), ...after.routesOf(host)])) {
+      const path = commonPath(own, other.path)
+      if (path !== undefined && places.size < changed.length + OVERLAPS_MAX)
+        places.set(matchText({ host, path }), { host, path })
+    }
+  }
+  return [...places].flatMap(([text, place]) => {
+    const [old, next] = [before.serving(place), after.serving(place)]
+    if (old === undefined || next === undefined || areUnrelated(old, next)) return []
+    const lost = lostRules(old.access, next.access).join(' and ')
+    return lost === '' ? [] : `removes ${lost} of ${text}, which opens it to ${audienceOf(next.access)}`
+  })
+}
+
+/** A line that completes "this ...", for a new route that is open although its service has a restricted one. */
+export const openSiblingLine = (route: Match, sibling: RouteEntry): string =>
+  `opens ${matchText(route)} to everybody, while ${matchText(sibling)} of the same service admits ` +
+  audienceOf(sibling.access)

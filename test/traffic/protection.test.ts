@@ -1,0 +1,99 @@
+/**
+ * Goal: a site with a password is never public, whatever happens to its routes. Method: one real agent with nginx and
+ * runc, and strangers who ask at every host and path all the time.
+ *
+ * Roles: certificates, deployer, hypervisor, nginx.
+ */
+import { hash } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import t from 'tap'
+import { get } from '../applications/load.ts'
+import { Shop } from '../applications/shop.ts'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { expectOk } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+
+const skip = appsUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup)
+const { file } = new Shop(cluster.fleet.directory)
+const [address = ''] = cluster.addresses
+const PAGE = '/cgi-bin/about'
+const statuses = new Set<number>()
+let isOver = false
+const strangers = ['a.test', 'b.test', 'c.test'].map(async host => {
+  for (; !isOver; await pause(50)) statuses.add((await get(address, host, PAGE).catch(() => ({ status: 0 }))).status)
+})
+t.teardown(async () => {
+  isOver = true
+  await Promise.all(strangers)
+  cleanup.run()
+})
+
+function save (name: string, text: string): string {
+  writeFileSync(join(dirname(file), name), text)
+  return join(dirname(file), name)
+}
+
+const usersFile = (user: string): string => save(user, `${user}:{SHA}${hash('sha1', 'secret', 'base64')}\n`)
+const statusFor = async (user: string, host: string): Promise<number> =>
+  (await get(address, host, PAGE, 'GET', `${user}:secret`)).status
+
+async function apply (routes: string, user: string) {
+  writeFileSync(file, `name: shop
+services:
+  web:
+    build: image
+    command: [sh, /site/serve.sh]
+    storage_opt: { size: 64M }
+    volumes: ["./site:/site:ro"]
+    x-hivemind: { route: [${routes}], port: 8000, test: GET /cgi-bin/healthz, auth: staff }
+secrets: { staff: { file: ${usersFile(user)} } }
+`)
+  const result = await cluster.apply(file, ['--yes'])
+  expectOk(result)
+  return result.rollout
+}
+
+t.test('the users of the file get in, also at a route that a command adds', async t => {
+  await cluster.fleet.voters(1)
+  t.match((await apply('a.test', 'ann')).exposed, [{ to: 'users with a password' }])
+  t.equal(await statusFor('ann', 'a.test'), 200)
+  t.match(await cluster.run(['route', 'add', 'c.test', '--to', 'service:shop-web']),
+    { code: 0, stderr: /inherits the password of a.test/ })
+  await apply('a.test', 'bob')
+  t.strictSame([await statusFor('ann', 'c.test'), await statusFor('bob', 'c.test')], [401, 200])
+  await cluster.hivemind('route', 'remove', 'c.test')
+})
+
+t.test('the password of a command outlasts another host, a rollback and a removal', async t => {
+  await cluster.hivemind('secret', 'set', 'nginx.staff', '--roles', 'nginx', '--file', usersFile('eve'))
+  await cluster.hivemind('route', 'change', 'a.test', '--auth', 'nginx.staff', '--directives', 'deny 192.0.2.1')
+  await apply('b.test, { route: b.test/cgi-bin, max_body: 1g }', 'bob')
+  t.strictSame([await statusFor('bob', 'b.test'), await statusFor('eve', 'b.test')], [401, 200])
+  await cluster.hivemind('app', 'rollback', 'shop')
+  await cluster.hivemind('route', 'change', 'a.test', '--directives', 'gzip on')
+  t.match(await cluster.run(['route', 'remove', 'a.test']), { code: 0, stderr: /warning: this only resets/ })
+  t.equal(await statusFor('eve', 'a.test'), 200)
+  t.match(await cluster.hivemind('route', 'list'), /users with a password except the addresses of deny/)
+})
+
+t.test('a configuration file says what it would open', async t => {
+  const routes = 'routes: { a.test/cgi-bin: { to: [service:shop-web] }, "tcp:5432": { to: [service:db] } }\n'
+  const { stdout, stderr } = await cluster.run(['plan', '-f', save('hivemind.yaml', routes)])
+  t.match(stdout + stderr, /this removes the password and "deny 192.0.2.1" of a.test\/cgi-bin/)
+  t.match(stdout + stderr, /this opens service:db at tcp:5432 to everybody/)
+})
+
+t.test('no stranger got in', async t => {
+  t.strictSame([statuses.has(401), statuses.has(200)], [true, false])
+})
