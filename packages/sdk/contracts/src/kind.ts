@@ -68,6 +68,7 @@ function logSchema ({ schema, logsDescriptions = false }: Kind): LogSchema {
     io: 'input',
     override ({ jsonSchema: part }) {
       if (part.type === 'object') part.additionalProperties = false
+      if (JSON.stringify(part.items) === '{}') delete part.items
       if (part.minimum === Number.MIN_SAFE_INTEGER) delete part.minimum
       if (part.maximum === Number.MAX_SAFE_INTEGER) delete part.maximum
       if (!logsDescriptions) delete part.description

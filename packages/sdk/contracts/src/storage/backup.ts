@@ -65,8 +65,8 @@ export const backupPart = z.object({
   addedBytes: count,
   /** The size that a volume had, and needs for a restore. */
   sizeMiB: count.optional(),
-  /** The host names that a volume had on record. */
-  hostNames: hostNames.optional()
+  /** The host names that a volume had on record. Only readers check them: the log takes no schema of that depth. */
+  hostNames: z.array(z.any()).pipe(hostNames).optional()
 })
 export type BackupPart = z.output<typeof backupPart>
 
