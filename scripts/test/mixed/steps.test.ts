@@ -57,7 +57,7 @@ t.test('the operator takes the last command of a remedy that changes something a
 })
 
 t.test('each law has a planted bug that fits the source', async t => {
-  t.strictSame(PLANTED_BUGS.map(({ law }) => law), [1, 2, 3, 4, 5])
+  t.strictSame(PLANTED_BUGS.map(({ law }) => law), [1, 2, 3, 4, 5, 6, 7])
   for (const bug of PLANTED_BUGS) {
     t.equal(mismatch(bug, read(pathOf(bug))), null)
     t.equal(parseSteps(bug.steps.join('\n')).length, bug.steps.length)

@@ -35,6 +35,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [{
   file: 'roles/roles.ts', text: 'leaseMs: this.#leases.untilMs(role), degraded',
   becomes: 'leaseMs: Infinity, degraded: false',
   steps: ['fault partition holder', 'wait 30']
+}, {
+  law: 6, id: 'role-deployer-host-name-forgotten', bug: 'each replica of a database gets a new host name',
+  file: 'rollout/services/replica-set.ts', text: 'hostNames.next().value', becomes: 'undefined',
+  steps: ['restart db', 'wait 5']
+}, {
+  law: 7, id: 'role-deployer-new-route-open', bug: 'a new path of a site does not inherit its password',
+  file: 'access/release-access.ts', text: 'this.#fromOthers(service, ingress)', becomes: '{ access: OPEN_ACCESS }',
+  steps: ['close', 'apply paths']
 }]
 
 const CHECKOUT = join(import.meta.dirname, '../../..')
