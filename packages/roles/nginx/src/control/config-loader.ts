@@ -140,7 +140,8 @@ export async function announceReload (signal?: AbortSignal): Promise<void> {
 async function waitUntilLoaded (generation: string, signal: AbortSignal): Promise<void> {
   const endMs = performance.now() + LOADED_MS
   while (await askGeneration() !== generation) {
-    const problem = readErrors()
+    // No reload brings the socket back, and waiting would only delay its repair.
+    const problem = readErrors() || (existsSync(FILES.control) ? '' : 'its control socket is gone')
     if (problem !== '') throw new Error(`nginx did not load the configuration: ${problem}`)
     if (performance.now() > endMs) throw new Error(`nginx did not load the configuration in ${LOADED_MS / 1_000} s`)
     await delay(POLL_MS, undefined, { signal })

@@ -11,7 +11,7 @@
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { firstAnswer, mappingsOf, readIfAny, replaceFileSync, sendSignal, statOf } from '@hivemind/system'
@@ -84,6 +84,7 @@ export async function handOver (master: number, signal: AbortSignal): Promise<vo
     while (hasAny(master, before) || await retireOldWorkers(master) === null) {
       const problem = readErrors()
       if (problem !== '') throw new Error(problem)
+      if (!existsSync(FILES.config)) throw new Error('its configuration was deleted')
       if (statOf(master) === null) throw new Error('it has exited')
       if (performance.now() > endMs) throw new Error(`it has not taken over in ${HANDOVER_MS / 1_000} s`)
       await delay(POLL_MS, undefined, { signal })
