@@ -12,8 +12,11 @@ export async function announceAgentStop (context: Context): Promise<void> {
   try {
     const client = await context.client('this-agent')
     const { items } = await client.call('role-list', {}, QUERY)
-    // A role with a limited number of holders goes on elsewhere.
-    const ending = items.filter(({ holders, here }) => holders === 0 && here?.state === 'ready')
+    const held = items.filter(({ here }) => here !== null)
+    const moving = held.filter(({ holders }) => holders > 0).map(({ name }) => name).join(', ')
+    if (moving !== '')
+      await announce(context, [`interrupts these roles until a node runs them again: ${moving}`], { yes: true })
+    const ending = held.filter(({ holders, here }) => holders === 0 && here?.state === 'ready')
     if (ending.length > 0) await announceStop(context, ending, (await client.status(QUERY)).name, true)
   } catch (error) {
     if (!(error instanceof HivemindError) || context.io.stop.aborted) throw error
