@@ -13,6 +13,7 @@ import {
 } from '../../shared/network.ts'
 import { numberOf, overlaps, parseSubnet } from '../../shared/subnet.ts'
 import { type Declared, declared, type Vm } from '../../shared/vm.ts'
+import { reservationsOf } from '../addresses.ts'
 import { exposureOf, networkNames, portRefusals } from '../scheduler/feasibility.ts'
 import type { PlacementView } from '../view.ts'
 
@@ -73,7 +74,7 @@ function memberIn ({ subnet: { first, last } }: Network, { members }: NetworkVie
 }
 
 /** Check the network cards of a guest, and then its exposure. Cards that it has already are not checked again. */
-export function cardsProblem (vm: Declared, view: NetworkView): string | null {
+export function cardsProblem (vm: Declared, view: PlacementView): string | null {
   const { vms, networks, nodeAddresses } = view
   const present = vms.get(vm.id)
   const before = present === undefined ? [] : declared(present).networks
@@ -89,6 +90,8 @@ export function cardsProblem (vm: Declared, view: NetworkView): string | null {
     const holder = [...vms.values()].find(other =>
       other.id !== vm.id && address !== '' && declared(other).networks.some(card => card.address === address))
     if (holder !== undefined) return `networks: ${address} is the address of ${holder.name}`
+    const kept = network && reservationsOf(network, view).find(one => one.address === address)
+    if (kept) return `networks: ${address} is reserved for the service ${kept.service} of ${kept.application}`
   }
   return exposureProblem(vm, view)
 }

@@ -5,6 +5,7 @@ import * as z from 'zod'
 import { NETWORK_KIND, type Network, readNetwork, subnetText } from '../../shared/network.ts'
 import { numberOf } from '../../shared/subnet.ts'
 import { declared } from '../../shared/vm.ts'
+import { reservationsOf } from '../addresses.ts'
 import { expectOpen } from '../checks/admin-only.ts'
 import { checkNetwork, guestsIn } from '../checks/networks.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'
@@ -20,13 +21,15 @@ function find (name: string, { view: { networks } }: PlacementAskContext): Netwo
 }
 
 /** The number of addresses that can still be assigned automatically. */
-function countFree ({ id, gateway, range: [first, last] }: Network, { vms, nodeAddresses }: PlacementView): number {
+function countFree (network: Network, { vms, nodeAddresses, rows }: PlacementView): number {
+  const { id, gateway, range: [first, last] } = network
   const isInRange = (address: string): boolean => {
     const number = numberOf(address) ?? 0
     return number >= first && number <= last
   }
   const used = new Set([
-    gateway, ...nodeAddresses.filter(({ network }) => network === id).map(({ address }) => address),
+    gateway, ...nodeAddresses.filter(one => one.network === id).map(({ address }) => address),
+    ...reservationsOf(network, { rows }).map(({ address }) => address),
     ...[...vms.values()].flatMap(vm => declared(vm).networks.map(({ address }) => address))
   ].filter(isInRange))
   return last - first + 1 - used.size
@@ -111,7 +114,10 @@ export const networkAsks: Asks = {
           .filter(card => card.network === name)
           .map(({ address, mac }) => ({ address, type: 'guest', name: vm.name, mac }))
       )
-      return [...nodes.sort(byName), ...cards.sort(byName)]
+      const reserved = reservationsOf(network, view).filter(one => !cards.some(card => card.address === one.address))
+        .map(({ address, application, service, mac }) =>
+          ({ address, type: 'reserved', name: `${application}.${service}`, mac }))
+      return [...nodes.sort(byName), ...cards.sort(byName), ...reserved.sort(byName)]
     },
     { fromLog: true }
   ),

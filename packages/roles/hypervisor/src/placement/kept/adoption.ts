@@ -1,6 +1,6 @@
 /** Defines a guest again from what its node has saved, with the image and the networks that the log lacks. */
 
-import { adoptDisks, hasDisks, matchesInstallation, withoutRelations, vmKeys } from '@hivemind/contracts'
+import { adoptDisks, hasDisks, matchesInstallation, vmKeys, withoutRelations } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
 import { IMAGE_KIND } from '../../shared/image.ts'

@@ -120,6 +120,15 @@ t.test('while a node is away, an import replaces its guest, and after a fence on
   t.match(await cluster.run('undefine', { names: ['db'] }), [{ state: 'undefined', note: /until discarded/ }])
 })
 
+t.test('an imported volume has the host names of its archive', async t => {
+  const cluster = await running(t)
+  const hostNames = [{ service: 'db', name: '0123456789ab' }]
+  const volumes = [{ name: 'shop_data', sizeMiB: 64, hostNames }]
+  const guest = { name: 'shop.db.1.1', tags: { 'hivemind-app': 'shop' }, definition: {}, volumes }
+  await follow(cluster, 'vm-import', { node: 'c', id: randomUUID(), guest, replace: true })
+  t.strictSame(cluster.vm('volume.shop_data').hostNames, hostNames)
+})
+
 t.test('an import on an unknown node says that there is no such hypervisor', async t => {
   const cluster = await running(t)
   const archive = { node: 'zz', id: randomUUID(), guest: { name: 'w', tags: {}, definition: {}, volumes: [] } }

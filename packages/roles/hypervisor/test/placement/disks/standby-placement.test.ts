@@ -137,6 +137,19 @@ t.test('the problem of a lost node suggests a promotion, which reinstalls the co
   await cluster.until(() => cluster.sites === 'a,a')
 })
 
+t.test('a promoted standby has the host names of its volume, and so will the old disk after an undo', async t => {
+  const cluster = await running(t)
+  const hostNames = [{ service: 'db', name: '0123456789ab' }]
+  const resources = cluster.role.resources.map(row => row.name === 'volume.data'
+    ? { ...row, version: row.version + 1, definition: { ...row.definition, hostNames } }
+    : row)
+  cluster.role.apply({ resources })
+  cluster.set('b', { reachable: false })
+  await cluster.role.ask('volume-promote', { name: 'data' })
+  await cluster.runsOn('c')
+  t.has(cluster.vm('volume.data'), { hostNames, replaced: { last: { fields: { hostNames } } } })
+})
+
 t.test('a promotion does not date its loss by a clock that was a year ahead', async t => {
   const cluster = await running(t)
   cluster.receivedAt += YEAR_MS

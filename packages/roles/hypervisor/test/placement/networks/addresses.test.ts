@@ -2,6 +2,7 @@
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import t from 'tap'
 import { AddressAssigner } from '../../../src/placement/addresses.ts'
+import { resourceProblem } from '../../../src/placement/checks/resources.ts'
 import { trackPlacement } from '../../../src/placement/view.ts'
 import { type Network, readNetwork } from '../../../src/shared/network.ts'
 import { addressOf, numberOf } from '../../../src/shared/subnet.ts'
@@ -58,6 +59,8 @@ t.test('neither a guest nor a node gets the address that a stopped service keeps
   const network = row('network', 'lan', { ...lan.definition, range: '10.20.0.2-10.20.0.3', reservations })
   const { cards, added } = new AddressAssigner().assign(view([network, guest('web', {})], ['A']))
   t.strictSame([added[0]?.address, cards.get('web')?.[0]?.address], ['10.20.0.3', undefined])
+  t.equal(resourceProblem(guest('web', { address: '10.20.0.2' }), view([network])),
+    'networks: 10.20.0.2 is reserved for the service db of shop')
 })
 
 t.test('5,000 new guests get addresses and MACs in one pass', async t => {

@@ -2,10 +2,10 @@
 import { type ReplicaFields, reservationsIn, volumeDefinition } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import t from 'tap'
-import { sha256 } from '../../src/state/names.ts'
-import type { Draft } from '../model/client.ts'
-import type { Model } from '../model/model.ts'
-import { ROUTE, rollOut, serving, version } from '../model/shop.ts'
+import { sha256 } from '../src/state/names.ts'
+import type { Draft } from './model/client.ts'
+import type { Model } from './model/model.ts'
+import { ROUTE, rollOut, serving, version } from './model/shop.ts'
 
 const db = (number: number, more: Draft = {}): Draft =>
   ({ volumes: [{ name: 'data', path: '/data' }], runtime: {}, ...version(number), ...more })
