@@ -188,6 +188,8 @@ t.test('only a replica in a shared network reserves the names of its application
   const reserved = (name: string) =>
     (model.log.find('vm', name)?.definition['replica'] as ReplicaFields | undefined)?.reservedNames?.toSorted()
   t.same([reserved('shop.web.1.1'), reserved('shop.db.1.1')], [['db', 'sql', 'web'], undefined])
+  await rollOut(model, { web: shared, cache: {} })
+  t.same([reserved('shop.web.1.1'), startsOf(model)], [['cache', 'web'], ['start shop.cache.2.1']])
 })
 
 t.test('an external volume is mounted and marked, and never created, resized or removed', async t => {

@@ -10,9 +10,7 @@ import type { Machine } from '../../state/snapshot.ts'
 import { type Cause, create, type Operation } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { offersOf } from './offers.ts'
-
-/** A guest's definition has at most 16 KiB. Further names are protected only while their service has a replica. */
-const RESERVED_NAMES_MAX = 64
+import { namesReservedBy } from './reserved-names.ts'
 
 export interface NewReplica {
   readonly name: string
@@ -76,13 +74,6 @@ export function createReplica (version: ServiceVersion, replica: NewReplica, rol
 /** The first network of a guest has its default route, so internal networks come last. */
 const networksOf = (app: string, { spec }: ServiceVersion): readonly string[] => spec.networks
   .toSorted((one, other) => Number(one.internal) - Number(other.internal)).map(one => networkName(app, one, spec))
-
-/** @returns undefined unless the replica can meet the services of another application */
-function namesReservedBy ({ spec }: ServiceVersion, { target }: RolloutState): ReplicaFields['reservedNames'] {
-  if (spec.runtime?.networkNames === undefined && !spec.networks.some(({ external }) => external)) return undefined
-  const aliases = [...target.values()].flatMap(one => one.spec.container.aliases ?? [])
-  return [...new Set([...target.keys(), ...aliases])].slice(0, RESERVED_NAMES_MAX)
-}
 
 /** A hypervisor knows networks only by the names of their resources. */
 function withAliasResources (app: string, { spec }: ServiceVersion): ServiceVersion['spec'] {

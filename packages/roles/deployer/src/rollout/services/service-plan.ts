@@ -13,6 +13,7 @@ import { keepAddresses } from './addresses.ts'
 import { settingsFailure } from './gates.ts'
 import { planHostNames } from './host-names.ts'
 import { FINISHED_JOB, type JobPlan, mayBeRunning, planJob, retireJobs, unfinishedJob } from './job.ts'
+import { planReservedNames } from './reserved-names.ts'
 import { bringsNewImage, isSnapshotDue } from './snapshot-need.ts'
 import { planUpdate, type UpdatePlan } from './update.ts'
 import { evictForRestores, isExclusive, type Writers, writersOf } from './volumes.ts'
@@ -56,7 +57,8 @@ export function planServices (all: readonly Replica[], rollout: RolloutState): W
   for (const name of new Set(names)) plans.set(name, planner.plan(name, plans))
   const services = [...plans.values()]
   const steps = keepAddresses(operationsOf([evictions, ...services]), services.map(one => one.service), all, rollout)
-  return { services, operations: operationsOf([planHostNames(replicas, rollout), steps]) }
+  const operations = operationsOf([planHostNames(replicas, rollout), steps, planReservedNames(all, rollout)])
+  return { services, operations }
 }
 
 /** Holds what is worked out once for all services of an application. */
