@@ -26,10 +26,10 @@ const cluster = new AppHosts(cleanup)
 t.teardown(() => cleanup.run())
 
 const FILES = {
-  'api.sh': 'echo -n "$VERSION" > /tmp/index.html; exec httpd -f -p 8000 -h /tmp',
-  'client.sh': `until ping -c 1 -W 1 api | grep -m 1 -oE '([0-9]+\\.){3}[0-9]+' > /tmp/peer; do sleep 0.2; done
+  'api.sh': 'echo -n "$VERSION" > /run/index.html; exec httpd -f -p 8000 -h /run',
+  'client.sh': `until ping -c 1 -W 1 api | grep -m 1 -oE '([0-9]+\\.){3}[0-9]+' > /run/peer; do sleep 0.2; done
 exec httpd -f -p 8000 -h /site`,
-  'call.sh': 'timeout 2 wget -q -O - "http://$(cat /tmp/peer):8000/"',
+  'call.sh': 'timeout 2 wget -q -O - "http://$(cat /run/peer):8000/"',
   'cgi-bin/index.cgi': `#!/bin/sh
 answer=$(sh /site/call.sh) || printf 'HTTP/1.1 502 Bad Gateway\\r\\n'
 printf 'Content-Type: text/plain\\r\\n\\r\\n%s' "$answer"`
@@ -41,7 +41,7 @@ const composeOf = (version: string, api: string): string => `x-base: &base
   stop_grace_period: 1s
   storage_opt: { size: 64M }
   volumes: ["./site:/site"]
-  tmpfs: [/tmp, /site/cache]
+  tmpfs: [/run, /site/cache]
 services:
   api: { <<: *base, command: [/bin/sh, /site/api.sh], environment: { VERSION: "${version}" }, ${api} }
   front: { <<: *base, depends_on: [api], x-hivemind: { route: shop.test, port: 8000, test: GET / } }

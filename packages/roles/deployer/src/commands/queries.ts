@@ -67,7 +67,9 @@ function appStatus (
     app: row.name, version: app.version, state: overallState(app, progress), wanted: app.wanted, serving: app.serving,
     services: services.map(({ service, state, ready, wanted, note, retest }) => {
       const { image = '', imageSource = '' } = specs.get(service) ?? {}
-      return { service, state, ready, wanted, image, imageSource, note: note.slice(0, NOTE_MAX), ...retest && { retest } }
+      return {
+        service, state, ready, wanted, image, imageSource, note: note.slice(0, NOTE_MAX), ...retest && { retest }
+      }
     }),
     replicas: services.flatMap(({ service, replicas }) => replicas.map(({ name, id: _id, note, ...replica }) =>
       ({ name, service, ...replica, note: note.slice(0, NOTE_MAX) }))),

@@ -7,7 +7,7 @@ import type { App, Release } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
 import { hashesOf, imageRefusals, scaleRefusals } from '../releases/checks.ts'
 import { clashesOf } from '../releases/clashes.ts'
-import { stopInterruptions } from '../releases/consequences/interruptions.ts'
+import { stopInterruptions, switchInterruptions } from '../releases/consequences/interruptions.ts'
 import { lostFiles } from '../releases/consequences/lost-files.ts'
 import { rolloutEndedBy } from '../releases/consequences/untested.ts'
 import type { WantedService } from '../releases/draft.ts'
@@ -176,7 +176,10 @@ export async function scale (
   const after = present.map(one => ({ ...one, replicas: wanted.get(one.name) ?? one.replicas }))
   const ended = rolloutEndedBy(wanted, application, snapshot, now)
   const taken = announced(lostFiles(services, application, inventory, snapshot), [
-    ...ended ? [`ends the rollout of release ${ended.release} of ${name}, so that release ${serving} serves again`] : [],
+    ...ended ? [
+      `ends the rollout of release ${ended.release} of ${name}, so that release ${serving} serves again`,
+      ...switchInterruptions({ ...application, app: { ...application.app, scale } }, ended.release, serving, snapshot)
+    ] : [],
     ...stopInterruptions(name, present, after)
   ])
   // The release may have passed or failed since this order read the log.
@@ -204,7 +207,9 @@ export async function promote ({ name }: { readonly name: string }, context: Ord
   if (currentRelease(app) !== app.wanted)
     throw new Error(`release ${app.wanted} is a shadow, and no canary; to roll it out, run hivemind apply without --shadow`)
   const hasCanary = isUnderway(app) && app.canaryPercent !== undefined
-  return await commitOrder(planWithoutRelease(application, inventory, hasCanary), context,
+  const lines = hasCanary ? switchInterruptions(application, app.serving, app.wanted, new Snapshot(context.view)) : []
+  const plan = { ...planWithoutRelease(application, inventory, hasCanary), ...announced([], lines) }
+  return await commitOrder(plan, context,
     async () => await changeApp(application, ({ canaryPercent: _ended, ...app }) => ordered(app), context, {
       reason: 'its canary is promoted'
     }))

@@ -5,7 +5,9 @@
 
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { exposuresOf, type Plan, type ProjectIdentity, type Safeguards, type ServiceChange, type ShadowOrder } from '@hivemind/contracts'
+import {
+  exposuresOf, type Plan, type ProjectIdentity, type Safeguards, type ServiceChange, type ShadowOrder
+} from '@hivemind/contracts'
 import type { RoleFact } from '@hivemind/role'
 import { forecastAccess, withRoutesIn } from '../access/forecast.ts'
 import { usersRefusals } from '../access/user-secrets.ts'

@@ -2,6 +2,7 @@
 import { APPLICATION_TAG, GUEST_TOPICS, ROUTE_GROUPS, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { repositoryOf } from '../../src/client/commands/commit.ts'
+import { TAGS } from '../../src/state/names.ts'
 import { Deployer, type Services } from '../deployer.ts'
 import { ROUTE } from '../model/shop.ts'
 
@@ -31,6 +32,17 @@ t.test('every order names the service that it interrupts, and its dependents', a
   t.same(await linesOf('rollback'), [INTERRUPTION], 'during the rollout')
   deployer.end('succeeded')
   t.same(await linesOf('rollback'), [INTERRUPTION])
+})
+
+t.test('a promotion names the services that have waited for it, and stop first', async t => {
+  const deployer = await deployed()
+  await deployer.apply(NEW_DB, { canaryPercent: 10 })
+  deployer.end('canary')
+  const tags = { [TAGS.app]: 'shop', [TAGS.revision]: 'shop.db.1' }
+  for (const [wanted, lines] of [['running', [INTERRUPTION]], ['stopped', []]] as const) {
+    deployer.put('vm', 'shop.db.1.1', { replica: {}, wanted }, tags)
+    t.same(await deployer.role.lossesOfAsk('app-promote', { name: 'shop' }), lines)
+  }
 })
 
 t.test('an order names the balancers that cannot learn of its replicas', async t => {

@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { type LifeRecord, lifeOf } from '../life-cycle/record.ts'
 import { hasDisks, wasEverPlaced } from '../life-cycle/state.ts'
+import { type TestResult, testResult } from '../retest.ts'
 import type { Topic } from '../topic.ts'
 import { architectureName } from './architecture.ts'
 import type { GuestRow } from './replacement.ts'
@@ -18,21 +19,6 @@ export const programExit = z.object({
   outcome: z.enum(['finished', 'failed', 'out-of-memory', 'asked', 'interrupted'])
 })
 export type ProgramExit = z.output<typeof programExit>
-
-/**
- * How the deployer has the tests of a running replica repeated. It tags the replica with the name of a *round*. The
- * replica's node then runs the health check, each balancer sends the tests of the routes, and all of them report their
- * results with that name. Nodes of release 0.1.4 ignore the tag.
- */
-export const RETEST_TAG = 'hivemind-retest'
-
-export const testResult = z.object({
-  /** The value that the tag had when the test began; empty for none. */
-  round: z.string(),
-  /** Why the test has failed; empty if it has passed. */
-  problem: z.string()
-})
-export type TestResult = z.output<typeof testResult>
 
 export const LISTENERS_MAX = 16
 /** Where the program of a replica listens for TCP. Its node reports that until the replica is admitted. */

@@ -4,7 +4,7 @@
  * how well each group answers. Pure.
  */
 import * as z from 'zod'
-import { type TestResult, testResult } from '../guests/replica-status.ts'
+import { type TestResult, testResult } from '../retest.ts'
 import { publishersOf } from '../topic.ts'
 
 export const ROUTE_GROUPS = { name: 'hivemind-route-groups', kiB: 1_024 } as const

@@ -3,11 +3,11 @@ import { exposuresOf } from '@hivemind/contracts'
 import { listed, someOf } from '../../lists.ts'
 import { stopsForVolumes } from '../../rollout/services/volumes.ts'
 import {
-  inStartOrder, type NamedSpec, predecessorsOf, type ServiceVersion, sharesNetwork
+  type Application, inStartOrder, type NamedSpec, predecessorsOf, type ServiceVersion, servicesOf, sharesNetwork
 } from '../../state/applications.ts'
 import type { ScaledService } from '../../state/history.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
-import type { Draft } from '../draft.ts'
+import type { Draft, DraftedService } from '../draft.ts'
 
 const runs = ({ spec, replicas }: ScaledService): boolean => !spec.job && replicas > 0
 
@@ -33,6 +33,25 @@ export function releaseInterruptions (
   app: string, { services, removed }: Draft, present: readonly ServiceVersion[], snapshot: Snapshot
 ): string[] {
   const after = services.map(one => ({ ...one, replicas: one.change.replicas }))
+  return [
+    ...updateInterruptions(app, present, after, snapshot), ...stopInterruptions(app, present, after),
+    ...listed(`stops and removes these services of ${app}`, namesOf(removed.filter(runs)))
+  ]
+}
+
+/** For an order that lets a rollout go on, or go back: only the revisions that run now are replaced. */
+export function switchInterruptions (application: Application, from: number, to: number, snapshot: Snapshot): string[] {
+  const { name } = application.row
+  const started = new Set(snapshot.replicasOf(name).filter(({ isStarted }) => isStarted).map(one => one.revision))
+  const present = servicesOf(application, from).filter(({ revision }) => started.has(revision))
+  const after = servicesOf(application, to).map(one => ({ ...one, keeps: one.number }))
+  return updateInterruptions(name, present, after, snapshot)
+}
+
+function updateInterruptions (
+  app: string, present: readonly ServiceVersion[], after: ReadonlyArray<ScaledService & Pick<DraftedService, 'keeps'>>,
+  snapshot: Snapshot
+): string[] {
   const updates = after.filter(runs).flatMap(one => {
     const replaced = predecessorsOf(one.name, present, after)
       .filter(old => runs(old) && old.number !== one.keeps && (old.name === one.name || shareVolume(old, one)))
@@ -45,8 +64,6 @@ export function releaseInterruptions (
       `interrupts ${app}/${name}, which stops before it starts again`,
       ...listed('and what depends on it', namesOf(dependentsOf([name], after)))
     ].join(', ')),
-    ...stopInterruptions(app, present, after),
-    ...listed(`stops and removes these services of ${app}`, namesOf(removed.filter(runs))),
     ...balancerInterruptions(app, updates.filter(({ stopsFirst }) => !stopsFirst), snapshot)
   ]
 }
