@@ -22,6 +22,7 @@ export {
   type ReportedEntry,
   type SurvivorReport
 } from './replication/recovery-plan.ts'
+export { OBSERVATION_PREFIX, observationKey, reportedData } from './membership/reported-data.ts'
 export { bootstrapEntries, type KernelOptions, type StartedKernel, startKernel } from './start.ts'
 export type { EndedGrant, Kernel } from './state.ts'
 export { believeStep, type ClockStep, readClock, type SteadyClock, startClock } from './steady-clock.ts'

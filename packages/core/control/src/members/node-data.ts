@@ -35,3 +35,9 @@ export function * dataOn (control: Registry, node: string): Generator<Resource, 
 }
 
 export const hasData = (control: Registry, node: string): boolean => dataOn(control, node).next().done !== true
+
+/** The roles that observe a kind of data. They may report more of it on their nodes than the log has. */
+export function dataObservers (control: Registry): readonly string[] {
+  const kinds = new Set(declared(control, 'data').map(one => one.split('.')[0]))
+  return [...control.roles.values()].flatMap(({ id, observes = [] }) => observes.some(one => kinds.has(one)) ? id : [])
+}

@@ -7,7 +7,8 @@
  * Pure. Part of the reconcile loop: a proposal without effect is made again.
  */
 import { ticks } from '@hivemind/base'
-import { type Failure, failedPolicy, hasData, settingOf } from '@hivemind/control'
+import { dataObservers, type Failure, failedPolicy, fenceOf, hasData, settingOf } from '@hivemind/control'
+import { factsOf } from '@hivemind/feed'
 import { appliedConfiguration, includesNode } from '../consensus/applied-configuration.ts'
 import type { Effects } from '../effect.ts'
 import { removalOf } from '../proposals/never-ready.ts'
@@ -15,6 +16,7 @@ import { proposeAsLeader } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
 import { unreachableTicks } from './failure-age.ts'
 import { returnKey } from './failure-reports.ts'
+import { reportedData } from './reported-data.ts'
 
 /**
  * A new leader observes for 30 s (or TIME, if that is shorter) before it removes anything: after a power cut all times
@@ -36,6 +38,15 @@ export const isReturning = ({ open, observing }: Kernel, { id, incarnation }: Fa
 const countsForQuorum = ({ control }: Kernel, { id }: Failure): boolean =>
   control.members.get(id)?.wanted === 'voter' || includesNode(appliedConfiguration(control), id)
 
+/** Facts are lost when all voters restart, and a node whose roles could have reported data then stays too. */
+function mayHaveData ({ control, feed }: Kernel, { id }: Failure): boolean {
+  if (hasData(control, id)) return true
+  const published = factsOf(feed, id)
+  return published === null
+    ? dataObservers(control).some(role => fenceOf(control, role, id) !== null)
+    : reportedData(id, published.facts).length > 0
+}
+
 export function removeFailedMembers (kernel: Kernel, effects: Effects): void {
   const policy = failedPolicy(kernel.control)
   if (policy.type !== 'remove') return
@@ -43,8 +54,7 @@ export function removeFailedMembers (kernel: Kernel, effects: Effects): void {
   if (kernel.tick - kernel.observing.followedAt < Math.min(OBSERVE_FIRST_TICKS, removeAfterTicks)) return
   for (const failure of kernel.control.failures.values()) {
     if (failure.returned !== null || unreachableTicks(kernel, failure) < removeAfterTicks) continue
-    if (isReturning(kernel, failure) || countsForQuorum(kernel, failure) || hasData(kernel.control, failure.id))
-      continue
+    if (isReturning(kernel, failure) || countsForQuorum(kernel, failure) || mayHaveData(kernel, failure)) continue
     const { proposedAt } = kernel.observing
     if (proposedAt.has(removalKey(failure))) continue
     proposedAt.set(removalKey(failure), ticks(kernel.tick + REPROPOSE_TICKS))

@@ -7,6 +7,7 @@
 import { LIMITS } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
 import type { Publication, StoredContents } from '@hivemind/feed'
+import { OBSERVATION_PREFIX, observationKey } from '@hivemind/kernel'
 
 export interface Observation {
   readonly role: string
@@ -20,12 +21,6 @@ interface Published { readonly text: string, readonly at: number }
 
 /** The last time that a Date can hold (ECMA-262, time range). */
 const DATE_MS_MAX = 8.64e15
-
-const PREFIX = 'seen/'
-
-/** Keys of facts have no capitals, and ids of resources have no colon. */
-const keyOf = (role: string, resource: string): string =>
-  `${PREFIX}${role}/${resource.replace(/[A-Z]/g, letter => `:${letter.toLowerCase()}`)}`
 
 /** Keep observations of existing resources whose kinds the role declared, and that of its own node. */
 export const declaredObservations = (
@@ -63,9 +58,9 @@ export class ObservationFeed {
     else this.#published.set(role, now)
     if (removed.length + changed.length === 0) return null
     this.#publish([
-      ...removed.map(resource => ({ key: keyOf(role, resource), value: null })),
+      ...removed.map(resource => ({ key: observationKey(role, resource), value: null })),
       ...changed.map(([resource, { text, at }]) => ({
-        key: keyOf(role, resource), value: new Uint8Array(Buffer.from(`{"at":${at},"value":${text}}`))
+        key: observationKey(role, resource), value: new Uint8Array(Buffer.from(`{"at":${at},"value":${text}}`))
       }))
     ])
     return null
@@ -88,7 +83,7 @@ function limitProblem (all: ReadonlyArray<ReadonlyMap<string, Published>>): stri
 export function readObservations (facts: ReadonlyMap<string, Uint8Array>): readonly Observation[] {
   const found: Observation[] = []
   for (const [key, bytes] of facts) {
-    const [, role, resource] = key.startsWith(PREFIX) ? key.split('/') : []
+    const [, role, resource] = key.startsWith(OBSERVATION_PREFIX) ? key.split('/') : []
     if (role === undefined || resource === undefined) continue
     try {
       const { at, value } = JSON.parse(Buffer.from(bytes).toString('utf8')) as Pick<Observation, 'at' | 'value'>

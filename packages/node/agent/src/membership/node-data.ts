@@ -2,8 +2,8 @@
 import { HivemindError } from '@hivemind/base'
 import { type Control, dataOn } from '@hivemind/control'
 import type { FactsView } from '@hivemind/feed'
+import { reportedData } from '@hivemind/kernel'
 import { errorOf } from '../errors.ts'
-import { readObservations } from '../facts/observations.ts'
 
 type Registry = Pick<Control, 'roles' | 'resources' | 'children' | 'members' | 'failures'>
 type Facts = Pick<FactsView, 'facts'> | null
@@ -18,15 +18,7 @@ const NAMES_SHOWN = 10
  */
 export function dataNames (control: Registry, node: string, published: Facts = null): string[] {
   const described = [...dataOn(control, node)].map(({ kind, name }) => `${kind}/${name}`)
-  return [...new Set([...described, ...observedData(node, published)])].sort()
-}
-
-function observedData (node: string, published: Facts): readonly string[] {
-  const own = published === null ? [] : readObservations(published.facts).filter(({ resource }) => resource === node)
-  return own.flatMap(({ value }) => {
-    const names = (value as { readonly data?: unknown } | null)?.data
-    return Array.isArray(names) ? names.filter(name => typeof name === 'string') : []
-  })
+  return [...new Set([...described, ...published === null ? [] : reportedData(node, published.facts)])].sort()
 }
 
 /** @throws {HivemindError} HIVE_MEMBER_DATA */
