@@ -32,7 +32,7 @@ export const keeperOf = (vm: Vm, hosts: Iterable<Host>): Host | undefined =>
 /**
  * Find exactly one copy of the disks of each named guest.
  *
- * @param names - names, patterns or ids of guests
+ * @param names - names, patterns or ids of guests. "*" leaves out disks that expire: they were given up on purpose
  * @param node - the name or id of a node, to search only there
  * @throws if there is no copy, or if the choice is ambiguous
  */
@@ -42,7 +42,9 @@ export function findKept (names: readonly string[], node: string | undefined, vi
   const found = new Map<string, KeptDisks>()
   for (const name of names) {
     const isNamed = matcherOf(name)
-    const matches = there.filter(one => one.id === name || isNamed(one.name))
+    const matches = there.filter(one => name === '*' ? neverExpires(one) : one.id === name || isNamed(one.name))
+    if (matches.length === 0 && name === '*' && there.length > 0)
+      throw notFound('all kept disks were given up on purpose, so name those that you want: hivemind vm disks')
     if (matches.length === 0) {
       const hint = didYouMean(name, there.map(one => one.name)) || '; hivemind vm disks shows all'
       throw notFound(`no disks of "${name}" are kept${node === undefined ? '' : ` on ${node}`}${hint}`)

@@ -113,6 +113,7 @@ t.test('an undefined guest is listed, and comes back with all of its definition'
   t.match(await cluster.run('undefine', { names: ['web'] }), [{ note: /for 7 days; to undo: hivemind vm adopt web/ }])
   t.match(await cluster.kept(1), [{ name: 'web', node: 'a', why: 'it was undefined', expiresAt: /^20/ }])
   t.same([await cluster.log.problems(), cluster.node.observed['A']], [[], undefined])
+  await t.rejects(cluster.run('adopt', { names: ['*'] }), /given up on purpose/, '"*" does not bring it back')
   await cluster.run('define', { name: 'web' })
   await t.rejects(cluster.run('adopt', { names: ['web'] }), /there is another guest "web"; choose a name with --as/)
   await cluster.run('adopt', { names: ['web'], as: 'shop' })

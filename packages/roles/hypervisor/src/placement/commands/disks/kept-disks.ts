@@ -100,6 +100,7 @@ export const keptCommands: Commands = {
   'vm adopt': {
     about: 'Define guests again from their kept disks, with their images and networks.',
     details: 'This undoes hivemind vm undefine, and brings guests back after a restore. A guest that runs goes on. ' +
+      '"*" stands for all guests but those that were undefined. ' +
       'If its name is taken, use --as. A volume whose name is taken gets the name of its container as a prefix; ' +
       'adopt all containers that share it in one command. If its address is taken, it gets a new one at its next ' +
       'start. If several nodes keep disks, choose one with --node and discard the others. If the log has the guest ' +
