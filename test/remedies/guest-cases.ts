@@ -1,5 +1,6 @@
 /** The problems of applications, guests and volumes, while all nodes run. */
 
+import { transferKeyProblem } from '../../packages/roles/hypervisor/src/shared/transfer-secret.ts'
 import { findProgram } from '@hivemind/system'
 import { problemsOf } from '../../packages/roles/deployer/src/rollout/problems.ts'
 import { jobProblems } from '../../packages/roles/deployer/src/rollout/runs/history.ts'
@@ -12,7 +13,7 @@ import {
 import {
   conversionProblem, deletedDiskProblem, driverProblems, forwardingProblem, fullStorageProblems, growthProblem,
   hypervisorProblems, impairedGuestProblem, memoryKillProblem, networkProblem, oversizedDiskProblem, refusedPortProblem,
-  sharedMemoryProblem, unconfinedGuestProblem, unconfirmedVolumeProblem, unusableRuncProblem
+  sharedMemoryProblem, unconfinedGuestProblem, unconfirmedVolumeProblem, unusableRuncProblem, unusedDirectoryProblem
 } from '../../packages/roles/hypervisor/src/hypervisor/problems.ts'
 import { fenceFails, fenceUnconfirmed } from '../../packages/roles/hypervisor/src/placement/fencing/policy.ts'
 import { placementProblems, problemOf } from '../../packages/roles/hypervisor/src/placement/problems.ts'
@@ -139,6 +140,8 @@ const PLACEMENT = casesOf('hypervisor', [
       members: new Map(['a', 'b'].map(name => [name, { name, addresses: ['203.0.113.1:7400'] }]))
     } as never)
   },
+  { raises: ['transfer-key-fails'], input: 'good.token', compute: () => [transferKeyProblem('it is locked')] },
+  { raises: ['directory-unused'], options: dryRun('node drain'), compute: () => [unusedDirectoryProblem('/v', 'b')] },
   {
     raises: ['fence-fails', 'fence-unconfirmed'],
     compute: () => [fenceFails({ name: 'b', reachable: true }, '401'), fenceUnconfirmed({ lineage: '1' })]

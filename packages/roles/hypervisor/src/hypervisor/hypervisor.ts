@@ -194,7 +194,7 @@ export class Hypervisor {
       ...running.length === 0
         ? []
         : this.#containerWatch.problems(running, [...vms.values()], this.#guestsDirectory, self.name),
-      ...driverProblems(running, this.#drivers.problems, self.name),
+      ...driverProblems(running, this.#drivers.problems, self.name), ...this.#storages.problems(self.name),
       ...hypervisorProblems(guests, this.#offer.storageProblems, self.name), ...this.#memory.problems(self.name),
       ...this.#run?.volumes.problems(self.name) ?? [], ...this.confirmations.problems(self.name),
       ...fullStorageProblems(full, self.name), ...this.#networks.problems(), ...this.#runc.problems(self.name)

@@ -25,6 +25,13 @@ export const fullStorageProblems = (names: readonly string[], node: string): rea
     'move a guest away, or make the storage larger.'
 }))
 
+export const unusedDirectoryProblem = (present: string, node: string): Problem => ({
+  type: 'directory-unused', object: `node/${node}`, severity: 'warning', adminOnly: true,
+  cause: `${node} does not follow the setting "directory" yet, because it has guests or kept disks in ${present}`,
+  remedy: `Move its guests away (hivemind node drain ${node}), discard its kept disks (hivemind vm disks), and end ` +
+    'the drain. Or give the setting its former value.'
+})
+
 /** @param sharedMiB - what the node's replicas without a limit have together */
 export function memoryKillProblem (
   { name, replica, memoryMiB }: Replica, node: string, kills: number, sharedMiB: number

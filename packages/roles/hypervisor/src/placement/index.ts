@@ -90,7 +90,8 @@ export const role = defineRole({
   reconcile: async (view, context) => await placement.reconcile(view, context),
   metrics: ({ view }) => placementMetrics(view, standbyAges(view, steadyNow())),
   problems: async context => [
-    ...placementProblems(context.view, steadyNow(), await readListed(context)), ...placement.fencing.problems(context)
+    ...placementProblems(context.view, steadyNow(), await readListed(context)), ...placement.fencing.problems(context),
+    ...placement.transferSecret.problems
   ],
   every: { fences: { ms: 10_000, run: async context => await placement.fencing.check(context) } },
   sleep: placement.sleep,

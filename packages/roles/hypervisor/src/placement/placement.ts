@@ -42,16 +42,16 @@ export class Placement {
   readonly #standbys = new StandbyUpkeep()
   readonly fencing = new Fencing()
   readonly #failedMoves = new FailedMoves()
-  readonly #transferSecret = new TransferSecret()
+  readonly transferSecret = new TransferSecret()
 
   readonly sleep: Sleep<Config, PlacementView> = {
-    until: context => hasTimers(context) ? 0 : Infinity,
+    until: context => hasTimers(context) || this.transferSecret.problems.length > 0 ? 0 : Infinity,
     save: () => this.#addresses.last,
     restore: last => { this.#addresses = new AddressAssigner(last as LastAddresses) }
   }
 
   async reconcile (view: PlacementView, context: PlacementContext): Promise<void> {
-    this.#transferSecret.ensure(view, context)
+    this.transferSecret.ensure(view, context)
     if (context.degraded) return
     const problem = await scorers.load(context.config.scorer)
     const assigned = this.#addresses.assign(view)

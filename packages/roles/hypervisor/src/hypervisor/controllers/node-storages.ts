@@ -1,19 +1,21 @@
 /** The directory of the role on this node, and the storages that its settings name. */
 
 import { join } from 'node:path'
-import type { Context } from '@hivemind/role'
+import type { Context, Problem } from '@hivemind/role'
 import { factName, GUESTS } from '../../shared/facts.ts'
 import type { Config } from '../config.ts'
 import { Directories } from '../os/directories.ts'
 import { ensureDirectory } from '../os/polled-files.ts'
 import { StorageWatch } from '../os/storage-watch.ts'
 import { measureStorages, type Storage } from '../os/storages.ts'
+import { unusedDirectoryProblem } from '../problems.ts'
 import type { View } from '../view.ts'
 
 export class NodeStorages {
   readonly #config: () => Config
   readonly #watch = new StorageWatch()
   #directories: Directories | null = null
+  #followsSetting = true
 
   constructor (config: () => Config) { this.#config = config }
 
@@ -21,13 +23,18 @@ export class NodeStorages {
   findDirectory ({ here }: View, { config: { directory }, publish, report }: Context<Config, View>): void {
     try {
       this.#directories ??= new Directories()
-      if (!this.#directories.change(directory))
+      this.#followsSetting = this.#directories.change(directory)
+      if (!this.#followsSetting)
         report(`the setting "directory" is not used yet: this node has guests in ${this.directory}`)
     } catch (error) {
       const unknown = { state: 'unknown', problem: (error as Error).message.slice(0, 500) }
       publish(GUESTS, Object.fromEntries([...here.keys()].map(id => [factName(id), unknown])))
       throw error
     }
+  }
+
+  problems (node: string): readonly Problem[] {
+    return this.#followsSetting ? [] : [unusedDirectoryProblem(this.directory, node)]
   }
 
   get directory (): string {

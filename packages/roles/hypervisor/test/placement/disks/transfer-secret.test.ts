@@ -33,3 +33,22 @@ for (const isSameHolder of [true, false]) {
     }
   })
 }
+
+t.test('a key that cannot be written is a problem until a later attempt succeeds', async t => {
+  let [nowMs, isFull] = [0, true]
+  t.capture(performance, 'now', () => nowMs)
+  const holder = new TransferSecret()
+  const attempt = async (): Promise<readonly string[]> => {
+    holder.ensure({ members: new Map(), hosts: new Map() }, {
+      degraded: false, signal: new AbortController().signal, again () {}, async refresh () {}, log () {},
+      secretBytes: async () => await Promise.reject({ code: 'HIVE_SECRET_UNKNOWN' }),
+      writeSecret: async () => { if (isFull) throw new Error('too many secrets') }
+    })
+    await settled()
+    nowMs += 10_000
+    return holder.problems.map(({ cause }) => cause)
+  }
+  t.match(await attempt(), [/known to a removed node: too many secrets$/])
+  isFull = false
+  t.same(await attempt(), [])
+})
