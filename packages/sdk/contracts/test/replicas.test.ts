@@ -1,6 +1,6 @@
 /** What the deployer makes of the facts about a replica, and which network an application gets. */
 import t from 'tap'
-import { networkDefinition, replicaStatus } from '../src/index.ts'
+import { networkDefinition, newNetworkLosses, replicaStatus } from '../src/index.ts'
 
 const STARTED = { installed: true, placed: 1, wanted: 'running', run: 1 }
 const STOPPED = { ...STARTED, wanted: 'stopped' }
@@ -40,8 +40,33 @@ t.test('a network of an application avoids other networks, and that of the nodes
   t.equal(networkDefinition({ ...around, networks: [{ subnet: '10.0.0.0/8' }] }, false), null)
 })
 
-t.test('a network is encrypted only if all hypervisors support that', async t => {
+t.test('a network is encrypted unless no hypervisor supports that', async t => {
   const encrypted = (...feeds: Array<ReturnType<typeof offer>>): unknown =>
     networkDefinition({ networks: [], members: [], feeds }, true)?.['encrypted']
-  t.same([encrypted(offer('a', 'wireguard')), encrypted(offer('a', 'wireguard'), offer('b'))], [true, undefined])
+  t.same([encrypted(offer('a', 'wireguard'), offer('b')), encrypted(offer('a'), offer('b'))], [true, undefined])
+})
+
+t.test('a network of an application avoids the routes of hypervisors, as far as they leave room', async t => {
+  for (const [routes, subnet] of [
+    [['192.168.0.0/16'], '10.208.0.0/22'],
+    [['10.208.0.0/16', '10.209.0.7/32'], '10.209.4.0/22'],
+    [['10.0.0.0/8', '10.208.1.0/24'], '10.208.4.0/22'],
+    [['10.208.0.0/13', '10.216.0.0/13'], '10.208.0.0/22'],
+    [['no route'], '10.208.0.0/22']
+  ] as const) {
+    const feeds = [offer('a'), { ...offer('b'), facts: { ...offer('b').facts, routes } }]
+    t.equal(networkDefinition({ networks: [], members: [], feeds }, true)?.['subnet'], subnet, routes.join())
+  }
+})
+
+t.test('a new network tells which routes it hides, and what a missing WireGuard costs', async t => {
+  const hosts = [{ name: 'a', features: ['wireguard'], routes: ['10.0.0.0/8'] }, { name: 'b' }]
+  const losses = (definition: object) => newNetworkLosses('lan', { subnet: '172.20.0.0/24', ...definition }, hosts)
+  t.same(losses({}), [])
+  t.same(losses({ subnet: '10.1.0.0/16' }),
+    ['gives 10.1.0.0/16 to the guests of the network lan, which hides these addresses of the route to 10.0.0.0/8 on a'])
+  t.same(losses({ encrypted: true }),
+    ['keeps b out of the encrypted network lan until wireguard-tools is installed there'])
+  t.same(losses({ isolated: true }),
+    ['makes the network lan without encryption for good; first install wireguard-tools on b'])
 })

@@ -22,6 +22,7 @@ import {
 import { clashesOf } from '../releases/clashes.ts'
 import { releaseInterruptions } from '../releases/consequences/interruptions.ts'
 import { lostFiles } from '../releases/consequences/lost-files.ts'
+import { networkLosses } from '../releases/consequences/new-networks.ts'
 import { projectChanges } from '../releases/consequences/other-project.ts'
 import { untestedWarnings } from '../releases/consequences/untested.ts'
 import { type Draft, draftOf, type PrivateParts, type WantedService } from '../releases/draft.ts'
@@ -179,13 +180,13 @@ export async function orderRelease (
 }
 
 function takenAway (
-  { app, project, shadow }: ReleaseRequest, draft: Draft, inventory: Inventory, snapshot: Snapshot,
+  { app, project, shadow, services }: ReleaseRequest, draft: Draft, inventory: Inventory, snapshot: Snapshot,
   ofRoutes: readonly string[]
 ): Pick<Plan, 'losses' | 'announcements'> {
   if (shadow?.promote === false) return {}
   const application = inventory.applications.get(app)
   return announced(lostFiles(changesIn(draft, new Set()), application, inventory, snapshot), [
-    ...projectChanges(project, application), ...ofRoutes,
+    ...projectChanges(project, application), ...ofRoutes, ...networkLosses(app, services, snapshot),
     ...releaseInterruptions(app, draft, presentServices(application), snapshot)
   ])
 }

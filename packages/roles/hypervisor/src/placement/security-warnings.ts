@@ -16,7 +16,7 @@ const PRIVATE = [
 export function clearNetworkProblems (
   { networks, nodeAddresses, members }: Pick<PlacementView, 'networks' | 'nodeAddresses' | 'members'>
 ): readonly Problem[] {
-  return networks.filter(({ encrypted }) => encrypted !== true).flatMap(({ id, name }): readonly Problem[] => {
+  return networks.filter(({ encrypted }) => encrypted !== true).flatMap(({ id, name, isolated }): Problem[] => {
     const nodes = nodeAddresses.filter(({ network }) => network === id).flatMap(({ node }) => members.get(node) ?? [])
     const exposed = nodes.filter(member => {
       // The VXLAN uses the first IPv4 address.
@@ -27,7 +27,9 @@ export function clearNetworkProblems (
       type: 'network-unencrypted', object: `network/${name}`, severity: 'warning', adminOnly: true,
       cause: `network ${name} is not encrypted, and crosses the public addresses of ${exposed.slice(0, 5).join(', ')}` +
         `${exposed.length > 5 ? ' and others' : ''}: anyone on the path can read and forge its frames`,
-      remedy: 'Move its guests to an encrypted one: hivemind network add NAME SUBNET --encrypted'
+      remedy: isolated === true
+        ? 'Install wireguard-tools on the hypervisors, and give its services a new network in their Compose file.'
+        : 'Move its guests to an encrypted one: hivemind network add NAME SUBNET --encrypted'
     }]
   })
 }

@@ -3,7 +3,7 @@
  *
  * Pure. Only what has changed is read again, because there may be thousands of guests.
  */
-import { isLeaving, MACHINE, pickFields, readRows } from '@hivemind/contracts'
+import { isLeaving, MACHINE, nodeRoutes, pickFields, readRows } from '@hivemind/contracts'
 import type { AskContext, Context, FeedRow, MemberRow, ResourceRow, StateChanges, StateTracker } from '@hivemind/role'
 import { GUESTS, type GuestFact, guestFact, HYPERVISORS, type HypervisorFact, hypervisorFact } from '../shared/facts.ts'
 import { FENCE_KIND, type Fence, readFence } from '../shared/fence.ts'
@@ -30,6 +30,8 @@ export interface Host {
   readonly fence: Fence | null
   /** The capacity and features that the node reports; null until its first report. */
   readonly offer: HypervisorFact | null
+  /** The networks that it has routes to, apart from those of guests. */
+  readonly routes?: readonly string[] | undefined
   /** What it says about guests, by `factName`. */
   readonly guests: ReadonlyMap<string, GuestFact>
   /** All facts of that topic, with the definitions of kept guests. */
@@ -63,7 +65,7 @@ export const trackPlacement = (): StateTracker<PlacementView> => new PlacementTr
 class PlacementTracker implements StateTracker<PlacementView> {
   readonly #rows = new Map<string, ResourceRow>()
   readonly #members = new Map<string, MemberRow>()
-  readonly #offers = new Map<string, HypervisorFact>()
+  readonly #offers = new Map<string, Pick<Host, 'offer' | 'routes'>>()
   readonly #guests = new Map<string, Pick<Host, 'guests' | 'facts'>>()
   #lineage = ''
   #capabilities: readonly string[] = []
@@ -87,7 +89,7 @@ class PlacementTracker implements StateTracker<PlacementView> {
   #takeFacts ({ topic, origin, facts }: Pick<FeedRow, 'topic' | 'origin' | 'facts'>): void {
     if (topic === GUESTS) this.#guests.set(origin, { guests: readGuests(facts, this.#lineage), facts })
     const offer = topic === HYPERVISORS ? hypervisorFact.safeParse(facts['node']).data : undefined
-    if (offer !== undefined) this.#offers.set(origin, offer)
+    if (offer !== undefined) this.#offers.set(origin, { offer, routes: nodeRoutes.parse(facts['routes']) })
   }
 
   view (): PlacementView {
@@ -122,7 +124,7 @@ class PlacementTracker implements StateTracker<PlacementView> {
   #hostOf ({ id, name, reachable, isDraining = false, tags = {} }: MemberRow, fences: readonly Fence[]): Host {
     return {
       id, name, reachable, isDraining, tags, fence: fences.find(({ node }) => node === id) ?? null,
-      offer: this.#offers.get(id) ?? null,
+      ...this.#offers.get(id) ?? { offer: null },
       ...this.#guests.get(id) ?? { guests: new Map() }
     }
   }

@@ -81,7 +81,7 @@ export const guestFact = z.object({
 })
 export type GuestFact = z.output<typeof guestFact>
 
-/** Topic with the fact `node`: what a node offers to guests. */
+/** Topic with the facts `node`, which is what a node offers to guests, and `routes` (`nodeRoutes`). */
 export const HYPERVISORS = GUEST_TOPICS.hypervisors
 
 export const hypervisorFact = z.object({

@@ -1,4 +1,4 @@
-/** Chooses the subnet and the VXLAN of a network of an application. Pure. */
+/** Chooses the subnet and the VXLAN of an application's network, and tells what a new network takes away. Pure. */
 
 import { readFacts } from '../topic.ts'
 import { HYPERVISOR_OFFERS } from './replica-status.ts'
@@ -28,6 +28,8 @@ function rangesOf (text: string, prefix: number): Array<readonly [number, number
   return bytes === undefined ? [] : [[first, first + size]]
 }
 
+const subnetRanges = (text: string) => rangesOf(text, Number(text.split('/')[1]))
+
 const addressOf = (number: number): string => [24, 16, 8, 0].map(bits => Math.floor(number / 2 ** bits) % 256).join('.')
 
 /**
@@ -50,7 +52,7 @@ export function freeVxlan (used: Iterable<unknown>): number {
 /** The first address of each subnet that an application can still get, as a number. */
 export function * freeSubnets ({ networks, members }: Omit<NetworkInventory, 'feeds'>): Generator<number, void, void> {
   const taken = [
-    ...networks.flatMap(({ subnet }) => rangesOf(String(subnet), Number(String(subnet).split('/')[1]))),
+    ...networks.flatMap(({ subnet }) => subnetRanges(String(subnet))),
     ...members.flatMap(({ addresses }) => addresses).flatMap(address => rangesOf(address, NODE_PREFIX))
   ]
   for (let at = 0; at < SUBNETS.count; at++) {
@@ -60,21 +62,60 @@ export function * freeSubnets ({ networks, members }: Omit<NetworkInventory, 'fe
 }
 
 /**
- * A network that no other one reaches, encrypted if all hypervisors can do that.
+ * The first free subnet that no hypervisor has a route into. Clouds and VPNs often route all of 10.0.0.0/8, which must
+ * not keep applications from starting. Then only the narrower routes are avoided, or at last none.
+ */
+function chooseSubnet ({ networks, members }: NetworkInventory, routes: readonly string[]): number | undefined {
+  const narrow = routes.filter(one => subnetRanges(one).every(([from, to]) => to - from < SUBNETS.count * SUBNETS.size))
+  const [best] = freeSubnets({ networks: [...networks, ...narrow.map(subnet => ({ subnet }))], members })
+  const [first] = best === undefined ? freeSubnets({ networks, members }) : [best]
+  return first
+}
+
+/** What a new network has to know about a hypervisor. */
+export interface NetworkHost {
+  readonly name: string
+  readonly features?: readonly string[] | undefined
+  readonly routes?: readonly string[] | undefined
+}
+
+const NAMES_SHOWN = 4
+const namesOf = (hosts: readonly NetworkHost[]): string =>
+  hosts.slice(0, NAMES_SHOWN).map(({ name }) => name).join(', ') + (hosts.length > NAMES_SHOWN ? ' and others' : '')
+
+/** What a new VXLAN takes away from the hypervisors. Each line completes "this ...". */
+export function newNetworkLosses (name: string, definition: Definition, hosts: readonly NetworkHost[]): string[] {
+  const { subnet, encrypted, isolated } = definition
+  const [[begin, end] = [0, 0]] = subnetRanges(String(subnet))
+  const routeOf = ({ routes = [] }: NetworkHost): string | undefined =>
+    routes.find(route => subnetRanges(route).some(([from, to]) => from < end && begin < to))
+  const routed = [...Map.groupBy(hosts, routeOf)].filter(([route]) => route !== undefined).slice(0, NAMES_SHOWN)
+  const losses = routed.map(([route, nodes]) => `gives ${subnet} to the guests of the network ${name}, which hides ` +
+    `these addresses of the route to ${route} on ${namesOf(nodes)}`)
+  const lacking = hosts.filter(({ features = [] }) => !features.includes(WIREGUARD_FEATURE))
+  if (lacking.length > 0 && encrypted === true)
+    losses.push(`keeps ${namesOf(lacking)} out of the encrypted network ${name} until wireguard-tools is installed there`)
+  else if (lacking.length > 0 && isolated === true)
+    losses.push(`makes the network ${name} without encryption for good; first install wireguard-tools on ${namesOf(lacking)}`)
+  return losses
+}
+
+/**
+ * A network that no other one reaches. It is encrypted if any hypervisor can do that: the others can get WireGuard
+ * later, but a network in use cannot get its encryption.
  *
  * @param internal - whether it has no way out
  * @returns null while no hypervisor has reported, and when no subnet is free
  */
-export function networkDefinition (
-  { networks, members, feeds }: NetworkInventory, internal: boolean
-): Definition | null {
+export function networkDefinition (inventory: NetworkInventory, internal: boolean): Definition | null {
+  const { networks, feeds } = inventory
   const offers = [...readFacts(HYPERVISOR_OFFERS, feeds).values()]
-  const [first] = freeSubnets({ networks, members })
+  const first = chooseSubnet(inventory, [...new Set(offers.flatMap(({ facts }) => facts.routes ?? []))])
   if (first === undefined || offers.length === 0) return null
   const vxlan = freeVxlan(networks.map(({ vxlan = 1 }) => vxlan))
   return {
     subnet: `${addressOf(first)}/${SUBNETS.prefix}`, vxlan, isolated: true,
     ...!internal && { gateway: addressOf(first + 1) },
-    ...offers.every(({ facts }) => facts.node.features.includes(WIREGUARD_FEATURE)) && { encrypted: true }
+    ...offers.some(({ facts }) => facts.node.features.includes(WIREGUARD_FEATURE)) && { encrypted: true }
   }
 }

@@ -24,7 +24,12 @@ export const LISTENERS_MAX = 16
 /** Where the program of a replica listens for TCP. Its node reports that until the replica is admitted. */
 export const replicaListeners = z.array(z.object({ host: z.string().max(45), port: z.int() })).max(LISTENERS_MAX)
 
+export const NODE_ROUTES_MAX = 256
+/** The IPv4 networks that a hypervisor has routes to, such as `10.8.0.0/16`. Absent up to release 0.1.4. */
+export const nodeRoutes = z.array(z.cidrv4()).max(NODE_ROUTES_MAX).optional().catch(undefined)
+
 const offer = z.object({
+  routes: nodeRoutes,
   node: z.object({
     drivers: z.array(z.string()), features: z.array(z.string()).default([]), memoryMiB: z.int().optional(),
     architecture: architectureName.optional()

@@ -13,6 +13,7 @@ import type { Drivers } from '../drivers/drivers.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import { countKept } from '../guests/kept-guests.ts'
 import type { ImageStore } from '../images/image-store.ts'
+import { routedSubnets, routesOf } from '../networks/watch/routes.ts'
 import { MIB } from '../os/files.ts'
 import type { View } from '../view.ts'
 import type { GuestNetworks } from './guest-networks.ts'
@@ -80,6 +81,6 @@ export class Offer {
       keepRemovedDays: config.keepRemovedDays, keptDisks: this.#keptCount, runsReplicas: this.#runsReplicas,
       images: [...images.announced(OFFERED_IMAGES_MAX)], receipts: [...images.receipts]
     }
-    publish(HYPERVISORS, { node: offer })
+    publish(HYPERVISORS, { node: offer, routes: routedSubnets(routesOf(process.pid) ?? []) })
   }
 }
