@@ -7,7 +7,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
 import { expectOk, until } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
 import { MarkedShop } from './marked-shop.ts'
@@ -27,7 +27,16 @@ const shop = new MarkedShop(cluster)
 const backupProblems = async (): Promise<string[]> => (await cluster.living.client.call('problem-list')).items
   .filter(({ type }) => type === 'backups-stopped').map(({ severity, cause }) => `${severity}: ${cause}`)
 
-t.before(async () => await shop.start())
+t.before(async () => {
+  runSystem('ip', 'route', 'add', 'blackhole', '10.208.0.0/16')
+  await shop.start()
+})
+
+t.test('a new network hides no route of the node unannounced', async t => {
+  t.match(await cluster.hivemind('network', 'list'), /^shop\S* +10\.209\.0\.0\/22 /m)
+  t.match(await shop.type(['network', 'add', 'lan', '10.208.1.0/24', '--dry-run']),
+    { code: 0, stderr: /^warning: this .* of the route to 10\.208\.0\.0\/16 on /m })
+})
 
 t.test('a new key keeps the volume that it names', async t => {
   shop.write('mysql', 'name: shop_dbdata, x-hivemind: { size: 64M }')

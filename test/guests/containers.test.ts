@@ -148,7 +148,8 @@ t.test('a volume that gets a backup schedule is converted when its container reb
   t.match(await inside('echo second >> /in/note; grep " /in " /proc/mounts'), 'btrfs')
   await onVoter('node', 'add', 'b', '--role', 'hypervisor')
   await until('the report of b', async () => /^b +ready /m.test(await onVoter('vm', 'nodes')))
-  await onVoter('vm', 'migrate', 'writer', '--to', 'b')
+  t.match(await fleet.run('a', ['vm', 'migrate', 'writer', '--to', 'b']),
+    { code: 0, stderr: /^warning: this interrupts the guest writer while it moves$/m })
   t.match(await inside('cat /in/note; grep " /in " /proc/mounts'), /^first\nsecond\n.*btrfs/)
   await onVoter('vm', 'migrate', 'writer', '--to', 'a')
 })
@@ -170,7 +171,11 @@ t.test('root on a node that drains itself reaches no file of the voter through a
   renameSync(join(point, 'data'), join(point, 'before'))
   symlinkSync(secrets, join(point, 'data'))
   runSystem('umount', point)
-  expectOk(await fleet.run('b', ['node', 'drain', 'b', '--detach']))
+  t.match(await onVoter('node', 'drain', 'a', '--dry-run'), /^the role placement stays, because no other node/m)
+  for (const option of ['--dry-run', '--detach']) {
+    t.match(await fleet.run('b', ['node', 'drain', 'b', option]),
+      { code: 0, stderr: /^warning: this interrupts the guest db while it moves$/m })
+  }
   const outcome = await until('the end of the move', async () => {
     const { node, state } = (await client.vms.get('db')).metadata
     if (node === 'a' && state === 'running') return 'it runs on a'

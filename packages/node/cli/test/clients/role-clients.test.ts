@@ -5,7 +5,7 @@ import { ROLE_CLIENTS } from '../../src/generated/role-clients.ts'
 import { commandOf } from '../../src/role-commands/commands.ts'
 
 t.test('exactly one role extends each command that needs a single implementation', async t => {
-  for (const point of ['node drain --dry-run', 'agent stop --guests', 'backup verify --app', 'backup restore'] as const)
+  for (const point of ['node drain', 'agent stop --guests', 'backup verify --app', 'backup restore'] as const)
     t.type(await ROLE_CLIENTS.soleExtensionOf(point), 'function', point)
 })
 

@@ -13,7 +13,7 @@ export const client: RoleClient = {
   extends: {
     'configuration': async () => (await import('./section.ts')).section,
     'doctor': async () => (await import('./node.ts')).doctor,
-    'node drain --dry-run': async () => (await import('./node.ts')).forecastDrain,
+    'node drain': async () => (await import('./node.ts')).forecastDrain,
     'node remove': async () => (await import('./node.ts')).removalNotes,
     'agent stop --guests': async () => (await import('./shutdown.ts')).shutDownGuests
   },

@@ -1,4 +1,4 @@
-/** What `hivemind doctor`, `node drain --dry-run` and `node remove` say about the nodes that run guests. */
+/** What `hivemind doctor`, `node drain` and `node remove` say about the nodes that run guests. */
 import type { MemberShown, Role } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'

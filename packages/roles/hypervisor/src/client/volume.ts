@@ -5,9 +5,9 @@
 import { EXIT, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import { type Context, defineCommand, pause, throwIfInterrupted } from '@hivemind/command'
-import { confirm } from '@hivemind/command/input'
+import { announce, confirm } from '@hivemind/command/input'
 import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
-import { askHolder, withRetries } from '@hivemind/command/roles'
+import { askHolder, lossesOfAsk, withRetries } from '@hivemind/command/roles'
 import { isMisdated, MISDATED_TRANSFER, type PromotionPlan, type PromotionProgress } from '@hivemind/contracts'
 
 const ROLE = 'placement'
@@ -100,7 +100,9 @@ export const volumePromote = defineCommand({
     const { output } = context
     const planned = await withRetries(context, 'No promotion was ordered.', async () =>
       await askHolder<PromotionPlan>(context, ROLE, ASK, { name, force }, { dryRun: true }))
+    const losses = await lossesOfAsk(context, { role: ROLE, ask: ASK, input: { name, force } })
     context.progress.clear()
+    await announce(context, losses, { yes: true })
     if (options['dry-run']) {
       output.show({ kind: 'VolumePromotionPlan', item: planned, text: () => planText(planned) })
       return EXIT.ok

@@ -28,8 +28,8 @@ export const fullStorageProblems = (names: readonly string[], node: string): rea
 export const unusedDirectoryProblem = (present: string, node: string): Problem => ({
   type: 'directory-unused', object: `node/${node}`, severity: 'warning', adminOnly: true,
   cause: `${node} does not follow the setting "directory" yet, because it has guests or kept disks in ${present}`,
-  remedy: `Move its guests away (hivemind node drain ${node}), discard its kept disks (hivemind vm disks), and end ` +
-    'the drain. Or give the setting its former value.'
+  remedy: `Move its guests away (hivemind node drain ${node}), discard its kept disks (hivemind vm disks), restart ` +
+    'its agent, and end the drain. Or give the setting its former value.'
 })
 
 /** @param sharedMiB - what the node's replicas without a limit have together */

@@ -3,7 +3,7 @@
  * resources, except that the deployer creates and removes its replicas. See docs/how-to/vms.md.
  */
 import { POWER_SECRETS } from '@hivemind/clouds'
-import { BACKUP_RECORD, BACKUP_REPOSITORY, MACHINE, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
+import { BACKUP_RECORD, BACKUP_REPOSITORY, MACHINE, RELEASE_SNAPSHOT, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
 import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
 import { FENCE, FENCE_KIND, fenceSchema } from '../shared/fence.ts'
@@ -30,6 +30,7 @@ import { consoleAsks, consoleCommands, programAsks, programCommands } from './co
 import { queryAsks, queryCommands } from './commands/queries.ts'
 import { checkConfig, config } from './config.ts'
 import { readListed } from './kept/discard-advice.ts'
+import { resourceLosses } from './losses/resources.ts'
 import { placementMetrics } from './metrics.ts'
 import { Placement } from './placement.ts'
 import { placementProblems } from './problems.ts'
@@ -55,7 +56,7 @@ export const role = defineRole({
   endsChildren: true,
   watches: {
     members: true,
-    resources: [...KINDS, MACHINE.name, BACKUP_RECORD.name, BACKUP_REPOSITORY.name, ...ACCESS_KINDS],
+    resources: [...KINDS, MACHINE.name, BACKUP_RECORD.name, BACKUP_REPOSITORY.name, RELEASE_SNAPSHOT.name, ...ACCESS_KINDS],
     feeds: [GUESTS, HYPERVISORS]
   },
   proposes: { resources: KINDS },
@@ -87,6 +88,7 @@ export const role = defineRole({
   checkConfig,
   track: trackPlacement,
   checkResource: (row, view, _config, write) => directWriteProblem(row, view, write),
+  losses: (change, view) => change.type === 'resource' ? resourceLosses(change, view) : [],
   reconcile: async (view, context) => await placement.reconcile(view, context),
   metrics: ({ view }) => placementMetrics(view, standbyAges(view, steadyNow())),
   problems: async context => [

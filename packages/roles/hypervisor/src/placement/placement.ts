@@ -12,6 +12,8 @@ import { NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TransferSecret } from '../shared/transfer-secret.ts'
 import { hasNode, isStandby, type Vm } from '../shared/vm.ts'
 import { AddressAssigner, type Assignment, type Card, type LastAddresses } from './addresses.ts'
+import { leads } from './cluster/groups.ts'
+import { uploadDelay } from './cluster/release-snapshots.ts'
 import { awaitsSwitch, setsIn } from './cluster/replacement-sets.ts'
 import type { Config } from './config.ts'
 import { Fencing } from './fencing/fencing.ts'
@@ -68,7 +70,8 @@ export class Placement {
       if (!permits(vm, 'tend') || (!hasNode(vm) && awaitsSwitch(vm, view))) continue
       const due = reviseWithGroup(vm, view, capacity)
       if (due !== null && yieldsToPromotion(vm, due, view)) continue
-      const revision = this.#failedMoves.allow(vm, due, context.again)
+      const isDelayed = due?.type === 'begin-move' && leads(vm, view) && uploadDelay(vm, view) !== undefined
+      const revision = this.#failedMoves.allow(vm, isDelayed ? null : due, context.again)
       const networks = assigned.cards.get(vm.id)
       const row = view.rows.get(vm.id)
       if (row === undefined || (revision === null && networks === undefined)) continue

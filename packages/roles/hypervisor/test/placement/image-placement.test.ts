@@ -44,7 +44,7 @@ t.test('a container and its volume stay on nodes with the processor of its image
   await t.rejects(cluster.run('migrate', { names: ['arm'], to: 'b' }), new RegExp(reason))
   await t.rejects(cluster.run('define', { name: 'old', image: 'arm' }), new RegExp(reason))
   t.same(await cluster.role.ask('drain-forecast', { node: 'c' }),
-    { stranded: [{ name: 'arm', reason: `a, b: ${reason}` }], interrupted: ['arm'] })
+    { stranded: [{ name: 'arm', reason: `a, b: ${reason}` }], delayed: [], interrupted: [], losses: [] })
 })
 
 t.test('a volume that is restored before its replicas exist gets a node with their processor', async t => {

@@ -1,4 +1,5 @@
 
+import { RELEASE_SNAPSHOT } from '@hivemind/contracts'
 import type { FeedRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import { role } from '../../src/placement/index.ts'
@@ -21,6 +22,7 @@ export class Cluster {
   readonly more: Record<string, Record<string, unknown>> = {}
   /** What nodes offer besides `OFFER`, by node. */
   readonly offers: Record<string, object> = {}
+  readonly routes: Record<string, readonly string[]> = {}
   #feeds: readonly FeedRow[] = []
   #seq = 0
 
@@ -38,6 +40,15 @@ export class Cluster {
     return storedVm(vm)
   }
 
+  /** Write the snapshot that the volume `data` has got before a release, as the deployer does. */
+  snapshot (state: 'taken' | 'saved'): void {
+    const { id, parent: node } = this.vm('volume.data')
+    const definition = { app: 'shop', release: 4, state, at: 1, isAdminOnly: false, volumes: [{ id, name: 'data', node }] }
+    const row = { id: 'S1', kind: RELEASE_SNAPSHOT.name, name: 'shop.before-4', parent: '', tags: {}, keys: [] }
+    const others = this.role.resources.filter(one => one.id !== row.id)
+    this.role.apply({ resources: [...others, { ...row, version: ++this.#seq, definition }] })
+  }
+
   /** Let all reachable nodes do what the log says, and tell it. */
   update (): void {
     const members = this.nodes.map(node =>
@@ -45,8 +56,9 @@ export class Cluster {
     const feeds = this.nodes.filter(({ reachable }) => reachable).flatMap(({ id: origin }) => {
       const said = { origin, boot: 1, seq: ++this.#seq, at: 0 }
       const facts = this.#factsOf(origin)
+      const routes = this.routes[origin] ?? []
       const node = { ...OFFER, ...this.offers[origin] }
-      return [{ topic: HYPERVISORS, ...said, facts: { node } }, { topic: GUESTS, ...said, facts }]
+      return [{ topic: HYPERVISORS, ...said, facts: { node, routes } }, { topic: GUESTS, ...said, facts }]
     })
     const silent = this.#feeds.filter(({ origin }) => !feeds.some(one => one.origin === origin))
     this.#feeds = [...feeds, ...silent]

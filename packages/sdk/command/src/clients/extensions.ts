@@ -17,7 +17,7 @@ export interface Extensions {
   readonly 'doctor': DoctorExtension
   readonly 'why': WhyExtension
   /** Tell what a drain would do to the guests of a node. Resolves with undefined if that is not known. */
-  readonly 'node drain --dry-run': (context: Context, nodeId: string) => Promise<DrainForecast | undefined>
+  readonly 'node drain': (context: Context, nodeId: string) => Promise<DrainForecast | undefined>
   /** Wait until a drained node is ready to get work again. */
   readonly 'node drain --undo': (context: Context, nameOrId: string) => Promise<void>
   /** Tell what a running node stops when it leaves or is removed. */
@@ -69,8 +69,12 @@ export interface Leftover { readonly what: string, readonly command: string }
 export interface DrainForecast {
   /** The guests that fit nowhere else. */
   readonly stranded: ReadonlyArray<{ readonly name: string, readonly reason: string }>
-  /** The containers that stop while their volumes move. */
+  /** The guests that fit elsewhere, but cannot leave now. Absent up to release 0.1.4, like `losses`. */
+  readonly delayed?: DrainForecast['stranded']
+  /** The guests that stop while they move. */
   readonly interrupted: readonly string[]
+  /** What the drain takes away, in lines for `announce`. */
+  readonly losses?: readonly string[]
 }
 
 /** `problem` is empty for a guest that has shut down. */

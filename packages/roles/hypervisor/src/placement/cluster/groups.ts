@@ -63,6 +63,9 @@ export function leaderOf (group: Group, view: View): Vm | undefined {
     containers[0]
 }
 
+/** Whether a guest or volume decides where its group goes, or has no group. */
+export const leads = (vm: Vm, view: View): boolean => (leaderOf(groupOf(vm, view), view) ?? vm).id === vm.id
+
 /** The names of the leaders that these guests are following. To cancel a group's move, cancel that of its leader. */
 export const leadersOf = (vms: readonly Vm[], view: View): readonly string[] =>
   vms.filter(isFollowing).flatMap(vm => leaderOf(groupOf(vm, view), view)?.name ?? [])

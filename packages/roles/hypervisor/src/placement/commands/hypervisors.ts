@@ -7,14 +7,12 @@ import * as z from 'zod'
 import { accelerationOf } from '../../shared/processors.ts'
 import { isGuest } from '../../shared/vm.ts'
 import { confirmFence, orderFence } from '../fencing/fencing.ts'
-import { interruptedGuests, strandedGuests } from '../scheduler/drain-forecast.ts'
+import { forecastDrain } from '../scheduler/drain-forecast.ts'
 import { capacityOf, scorers } from '../scheduler/scorers.ts'
 import { sizeText } from '../scheduler/scoring.ts'
 import { runcWarnings } from '../security-warnings.ts'
 import type { Host } from '../view.ts'
 import { type Asks, type Commands, WRITE } from './asks.ts'
-
-const FORECAST_MAX = 100
 
 const stateOf = ({ reachable, isDraining, offer }: Host): string =>
   !reachable ? 'unreachable' : offer === null ? 'unknown' : isDraining ? 'drained' : 'ready'
@@ -34,10 +32,8 @@ export const hypervisorAsks: Asks = {
       }
     })
   }, { reads: true }),
-  'drain-forecast': defineAsk(z.strictObject({ node: z.string().max(128) }), ({ node }, { view }) => ({
-    stranded: strandedGuests(node, view, scorers.present).slice(0, FORECAST_MAX),
-    interrupted: interruptedGuests(node, view).slice(0, FORECAST_MAX)
-  }), { reads: true }),
+  'drain-forecast': defineAsk(z.strictObject({ node: z.string().max(128) }), ({ node }, { view }) =>
+    forecastDrain(node, view, scorers.present), { reads: true }),
   warnings: defineAsk(z.strictObject({}), (_, { view }) => runcWarnings(view), { reads: true })
 }
 

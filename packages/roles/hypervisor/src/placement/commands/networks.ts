@@ -89,7 +89,7 @@ export const networkAsks: Asks = {
       if (typeof network === 'string') throw new Error(network)
       return describeNetwork(network, context.view)
     },
-    WRITE_ONE
+    { ...WRITE_ONE, announces: true }
   ),
   'network-list': defineAsk(
     z.strictObject({}),

@@ -98,7 +98,7 @@ export const orderAsks: Asks = {
       if (!cancel) for (const vm of vms) expectNoPendingJob(vm, view)
       return cancel ? cancelMove(view) : migrate(to, view, capacityOf(view))
     })
-  }, WRITE_GUESTS),
+  }, { ...WRITE_GUESTS, announces: true }),
   'vm-provision': defineAsk(z.strictObject({
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions

@@ -155,10 +155,12 @@ function reviseMove (vm: Vm, move: Moving, fact: GuestFact | undefined, target: 
 /** How many guests leave a drained node at the same time. */
 const LEAVING_MAX = 2
 
+export const isReadyToLeave = (vm: Vm, fact: GuestFact): boolean =>
+  permits(vm, 'drain') && matchesInstallation(vm, fact) && fact.state === vm.wanted
+
 /** Begin to move a guest off a drained node, once it is in its desired state and few others are leaving. */
 function evacuate (vm: Vm, fact: GuestFact, capacity: ClusterCapacity): Revision | null {
-  const isReady = permits(vm, 'drain') && matchesInstallation(vm, fact) && fact.state === vm.wanted
-  if (!isReady || capacity.leaving(vm.parent) >= LEAVING_MAX) return null
+  if (!isReadyToLeave(vm, fact) || capacity.leaving(vm.parent) >= LEAVING_MAX) return null
   const best = capacity.rank(vm).find(({ id, score }) => score !== null && id !== vm.parent)
   if (best === undefined) return null
   return { type: 'begin-move', to: best.id, change: beginMove(vm, best.id), reason: 'its node is drained' }

@@ -6,6 +6,7 @@ import {
 import { factName, type GuestFact } from '../../shared/facts.ts'
 import { hasNode, type Vm } from '../../shared/vm.ts'
 import { isOff } from '../cluster/nodes.ts'
+import { uploadDelay } from '../cluster/release-snapshots.ts'
 import { capacityOf } from '../scheduler/scorers.ts'
 import type { PlacementView } from '../view.ts'
 import { otherReason, type Reason, storedReason } from './reasons.ts'
@@ -53,7 +54,9 @@ function reasonOf (vm: Vm, view: PlacementView): Reason {
   // During a move, the target node reports the progress.
   const reported = nodesOf(vm).map(node => view.hosts.get(node)?.guests.get(factName(vm.id))?.problem).find(Boolean)
   if (reported !== undefined) return otherReason(reported)
-  return vm.problem === '' ? whyBlocked(vm, view, capacityOf(view)) : storedReason(vm)
+  if (vm.problem !== '') return storedReason(vm)
+  const reason = whyBlocked(vm, view, capacityOf(view))
+  return reason.code === 'waits-to-leave' ? { ...reason, text: uploadDelay(vm, view) ?? reason.text } : reason
 }
 
 const NO_HOLDER = 'the role placement does not answer'

@@ -1,35 +1,87 @@
 /** What a drain would do to the guests of a node. Pure. */
 
 import { isMoving, isPlaced } from '@hivemind/contracts'
-import { isJob, isStandby, type Vm } from '../../shared/vm.ts'
-import { groupOf, leaderOf } from '../cluster/groups.ts'
-import { isGlobal, isReplaceable, isService } from '../cluster/replicas.ts'
+import { neverExpires } from '../../shared/kept.ts'
+import { isJob, isStandby, isVolume, type Vm } from '../../shared/vm.ts'
+import { groupOf, leads } from '../cluster/groups.ts'
+import { allKept } from '../cluster/kept-disks.ts'
+import { currentFact, isReachable } from '../cluster/nodes.ts'
+import { uploadDelay } from '../cluster/release-snapshots.ts'
+import { isGlobal, isPendingJob, isReplaceable } from '../cluster/replicas.ts'
+import { isReadyToLeave } from '../guests/revisions.ts'
+import { interruptions, stopsToMove } from '../losses/moves.ts'
+import { standbyGroupOf, standbyGroups } from '../standbys/groups.ts'
+import { candidatesFor } from '../standbys/nodes.ts'
+import { leavesByStandby } from '../standbys/promotion.ts'
 import type { PlacementView } from '../view.ts'
 import { ClusterCapacity } from './rank.ts'
 import type { Scorer } from './scoring.ts'
 
-export interface StrandedGuest { readonly name: string, readonly reason: string }
+interface Obstacle { readonly name: string, readonly reason: string }
+
+const LINES_MAX = 100
 
 /** Jobs, stopped replicas and those of global services end where they are, and a standby is made again. */
 const needsNode = (vm: Vm): boolean =>
   !isStandby(vm) && !(isReplaceable(vm) && (vm.wanted === 'stopped' || isJob(vm) || isGlobal(vm)))
 
-/** The names of the containers that would stop while their volumes move. */
-export const interruptedGuests = (node: string, { vms }: PlacementView): readonly string[] => [...vms.values()]
-  .filter(vm => vm.parent === node && isService(vm) && (vm.volumes ?? []).length > 0)
-  .map(({ name }) => name).sort()
-
-/** The guests that fit nowhere else, found by placing them one after the other. */
-export function strandedGuests (node: string, view: PlacementView, score: Scorer): readonly StrandedGuest[] {
+/** Place the guests of a node one after the other. The result is a `DrainForecast` of `@hivemind/command`. */
+export function forecastDrain (node: string, present: PlacementView, score: Scorer) {
+  const view = withDrain(node, present)
   const capacity = new ClusterCapacity(view, score)
-  const leaving = [...view.vms.values()]
-    .filter(vm => vm.parent === node && !isMoving(vm) && isPlaced(vm) && needsNode(vm))
-    .filter(vm => (leaderOf(groupOf(vm, view), view) ?? vm).id === vm.id)
+  const here = [...view.vms.values()].filter(vm => vm.parent === node && isPlaced(vm))
+  const leaders = here.filter(vm => !isMoving(vm) && needsNode(vm) && leads(vm, view))
     .sort((one, other) => Number(other.wanted === 'running') - Number(one.wanted === 'running'))
-  return leaving.flatMap(vm => {
-    const best = capacity.rank(vm).find(one => one.score !== null && one.id !== node)
-    if (best === undefined) return [{ name: vm.name, reason: capacity.explainRefusal(vm) }]
-    for (const member of new Set([vm, ...groupOf(vm, view)])) capacity.add(best.id, member)
-    return []
+  const [stranded, delayed, staying] = [strandedStandbys(node, view), keptDisks(node, view), new Set<Vm>()]
+  for (const vm of leaders) {
+    const standby = standbyNodeOf(vm, view)
+    const target = standby ?? capacity.rank(vm).find(one => one.score !== null)?.id
+    const reason = target === undefined ? capacity.explainRefusal(vm) : delayOf(vm, standby !== undefined, view)
+    if (reason !== undefined) (target === undefined ? stranded : delayed).push({ name: vm.name, reason })
+    for (const member of new Set([vm, ...groupOf(vm, view)])) {
+      if (target === undefined) staying.add(member)
+      else if (standby === undefined || !isVolume(member)) capacity.add(target, member)
+    }
+  }
+  const leaving = isReachable(node, view) ? here.filter(vm => !staying.has(vm)) : []
+  return {
+    stranded: stranded.slice(0, LINES_MAX), delayed: delayed.slice(0, LINES_MAX),
+    interrupted: leaving.filter(stopsToMove).map(({ name }) => name).sort().slice(0, LINES_MAX),
+    losses: interruptions(leaving, view).slice(0, LINES_MAX)
+  }
+}
+
+function withDrain (node: string, view: PlacementView): PlacementView {
+  const host = view.hosts.get(node)
+  return host === undefined ? view : { ...view, hosts: new Map(view.hosts).set(node, { ...host, isDraining: true }) }
+}
+
+/** Where a switchover takes a guest, which then needs no more space for its volumes. */
+function standbyNodeOf (vm: Vm, view: PlacementView): string | undefined {
+  const group = isReplaceable(vm) ? undefined : standbyGroupOf(vm, view)
+  return group !== undefined && leavesByStandby(group, view) ? group.sites[0]?.host.id : undefined
+}
+
+/** Why a guest that fits elsewhere does not leave now. */
+function delayOf (vm: Vm, hasStandby: boolean, view: PlacementView): string | undefined {
+  if (isReplaceable(vm)) return undefined
+  if (!isReachable(vm.parent, view)) return 'its node is unreachable'
+  const job = groupOf(vm, view).find(isPendingJob)
+  if (job !== undefined) return `the job ${job.name} has to end first`
+  const fact = currentFact(vm, view)
+  if (hasStandby || (fact !== undefined && isReadyToLeave(vm, fact))) return uploadDelay(vm, view)
+  return fact?.problem || `it should be ${vm.wanted} with complete disks first, and is ${fact?.state ?? 'not reported'}`
+}
+
+function strandedStandbys (node: string, view: PlacementView): Obstacle[] {
+  return standbyGroups(view).flatMap(group => {
+    const [site, ...others] = group.sites
+    if (site?.host.id !== node || others.length > 0 || group.followed.length === 0) return []
+    const { hosts, refusal: reason } = candidatesFor(group, view)
+    return hosts.length > 0 ? [] : site.standbys.map(({ name }) => ({ name, reason }))
   })
 }
+
+const keptDisks = (node: string, view: PlacementView): Obstacle[] => allKept(view)
+  .filter(kept => kept.host.id === node && neverExpires(kept))
+  .map(({ name }) => ({ name, reason: 'its kept disks wait for a decision: hivemind vm disks' }))

@@ -16,6 +16,7 @@ import { factName } from '../../shared/facts.ts'
 import { isStandby, type Standby, VM_KIND, type VmChange, type Volume } from '../../shared/vm.ts'
 import { sizeOf, volumeDefinition } from '../../shared/volume.ts'
 import { currentFact, isDeparting, isOff, isReachable, withRealSize } from '../cluster/nodes.ts'
+import { unsavedSnapshots } from '../cluster/release-snapshots.ts'
 import { isPendingJob } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { type Write, Writes } from '../writes.ts'
@@ -194,6 +195,7 @@ class UpkeepStep {
   /** Order a switchover for a group on a drained node, which is faster than moving its volumes. */
   #drain (group: StandbyGroup): void {
     if (this.#hasPromoted || !leavesByStandby(group, this.#view) || group.guests.some(isPendingJob)) return
+    if (unsavedSnapshots(group.volumes, this.#view).length > 0) return
     const promotion = promotionOf(group, this.#view)
     if (typeof promotion === 'string' || this.#expectsContainers(promotion.host)) return
     const cause = this.#view.members.get(group.node)?.drainedIndex

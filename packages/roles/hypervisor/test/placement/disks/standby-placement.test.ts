@@ -217,3 +217,24 @@ t.test('a standby leaves a node with another processor, and the advice names the
   cluster.set('a', { isDraining: false })
   await cluster.until(() => cluster.sites === 'a,a')
 })
+
+t.test('a switchover says what it takes away, and that of a drain waits for the upload of a snapshot', async t => {
+  const cluster = await running(t)
+  cluster.snapshot('taken')
+  t.match(await cluster.role.lossesOfAsk('volume-promote', { name: 'data' }),
+    ['interrupts the guest db while it moves', /^drops the snapshot of shop/])
+  cluster.set('b', { isDraining: true })
+  await cluster.role.settled()
+  t.same(cluster.standbys.map(({ replaces }) => replaces), [undefined, undefined])
+  cluster.snapshot('saved')
+  await cluster.runsOn('c')
+})
+
+t.test('the forecast of a drain needs no space for a switchover, and names standbys that must stay', async t => {
+  const cluster = await running(t)
+  for (const node of ['a', 'c']) cluster.offers[node] = { ...OFFER, storages: { local: { freeMiB: 2_000 } } }
+  cluster.update()
+  await cluster.role.settled()
+  t.match(await cluster.role.ask('drain-forecast', { node: 'b' }), { stranded: { length: 0 }, interrupted: ['db'] })
+  t.match(await cluster.role.ask('drain-forecast', { node: 'c' }), { stranded: { length: 2, 0: { name: /standby/ } } })
+})

@@ -8,7 +8,8 @@ const drained = z.object({
   place,
   member: z.object({ id: nodeId, name: z.string() }),
   draining: z.boolean(),
-  roles: z.array(z.string()).meta({ description: 'Roles that move to other members.' })
+  roles: z.array(z.string()).meta({ description: 'Roles that are to move to other members.' }),
+  staying: z.array(z.string()).optional().meta({ description: 'Those of them that no other member can take.' })
 }).meta({ id: 'MemberDrained' })
 
 export const routes = {

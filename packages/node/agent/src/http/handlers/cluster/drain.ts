@@ -1,16 +1,25 @@
 /** The handler for draining a member, which moves its roles to other members. */
 
+import { type Control, fenceOf } from '@hivemind/control'
+import { obstacleToHolding } from '@hivemind/kernel'
 import { type HandlersOf, one } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'
+
+function hasSuccessor (control: Control, name: string): boolean {
+  const role = control.roles.get(name)
+  return role !== undefined && [...control.members.keys()]
+    .some(id => fenceOf(control, name, id) === null && obstacleToHolding(control, role, id) === null)
+}
 
 export const handlers: HandlersOf<'drain'> = {
   async 'member-drain' (call) {
     const { draining, dryRun, reason } = call.body
     const { id, name } = await memberNamed(call, call.params.name)
     const held = [...call.node.control().grants.values()].filter(({ member }) => member === id).map(({ role }) => role)
+    const staying = held.filter(role => !hasSuccessor(call.node.control(), role))
     const fact = draft(call, 'member-drained', { member: id, draining }, { reason })
     const place = dryRun ? null : await proposeOne(call, fact)
-    return one(call, 'MemberDrained', { place, member: { id, name }, draining, roles: held }, 'linearizable')
+    return one(call, 'MemberDrained', { place, member: { id, name }, draining, roles: held, staying }, 'linearizable')
   }
 }

@@ -1,7 +1,40 @@
-/** What `node drain` waits for: the roles and the data of a node must move to other nodes. */
+/** What `node drain` says first, and what it waits for: the roles and the data of a node must move to other nodes. */
 import type { Client } from '@hivemind/api'
 import { type Context, pause } from '@hivemind/command'
+import type { DrainForecast } from '@hivemind/command/clients'
+import { announce } from '@hivemind/command/input'
+import { printable } from '@hivemind/command/output'
 import { listNames } from '../../../cluster/node-data.ts'
+import { ROLE_CLIENTS } from '../../../generated/role-clients.ts'
+
+/** Say what a drain interrupts. Its dry run comes first, so that nobody is asked about a drain that is refused. */
+export async function announceDrain (
+  context: Context, name: string, options: { readonly yes: boolean, readonly dryRun: boolean }
+): Promise<DrainForecast | undefined> {
+  const client = await context.client()
+  const { item } = await client.call('member-drain', { params: { name }, body: { dryRun: true } })
+  const forecast = await (await ROLE_CLIENTS.soleExtensionOf('node drain'))(context, item.member.id)
+  const { interrupted = [], losses = interrupted.map(one => `interrupts ${one} while it moves`) } = forecast ?? {}
+  await announce(context, losses, options)
+  return forecast
+}
+
+interface Drain extends Partial<DrainForecast> {
+  readonly member: { readonly name: string }
+  readonly roles: readonly string[]
+  readonly staying?: readonly string[] | undefined
+}
+
+/** What moves, and what does not. */
+export function drainLines ({ member, roles, staying = [], stranded = [], delayed = [] }: Drain): readonly string[] {
+  const moving = roles.filter(role => !staying.includes(role))
+  return [
+    `${member.name} is draining${moving.length === 0 ? '' : `; moving ${moving.join(', ')}`}`,
+    ...staying.map(role => `the role ${role} stays, because no other node can hold it`),
+    ...stranded.map(({ name, reason }) => `${name} fits on no other node: ${reason}`),
+    ...delayed.map(({ name, reason }) => `${name} cannot leave yet: ${reason}`)
+  ].map(printable)
+}
 
 const ROLE_POLL_MS = 100
 

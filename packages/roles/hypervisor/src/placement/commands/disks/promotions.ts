@@ -7,6 +7,7 @@ import { volumeName } from '../../../shared/volume.ts'
 import { isReachable } from '../../cluster/nodes.ts'
 import { expectNoPendingJob, isService } from '../../cluster/replicas.ts'
 import { guestState } from '../../guests/state.ts'
+import { moveLosses } from '../../losses/moves.ts'
 import { standbyGroupOf } from '../../standbys/groups.ts'
 import { servicesOf } from '../../standbys/nodes.ts'
 import { lossBeginOf, promotionOf, promotionOrder } from '../../standbys/promotion.ts'
@@ -44,6 +45,7 @@ async function promote (
   const mode = force || isAway ? 'failover' : 'switchover'
   if (mode === 'switchover') expectNoPendingJob(volume, view)
   else if (lossless) throw refusal('its last changes would be lost')
+  context.announce(...moveLosses([...group.volumes, ...isAway ? [] : group.guests], view))
   await context.propose(promotionOrder(promotion, view, steadyNow(), mode), { reason: `a ${mode} was ordered` })
   return {
     volumes: promotion.volumes.map((one, index) => ({ name: one.volumeName, id: promotion.standbys[index]?.id ?? '' })),
@@ -82,7 +84,7 @@ function progressOf ({ id, containers }: z.output<typeof progressRequest>, view:
 }
 
 export const promotionAsks: Asks = {
-  'volume-promote': defineAsk(request, promote, WRITE_ONE),
+  'volume-promote': defineAsk(request, promote, { ...WRITE_ONE, announces: true }),
   'volume-promotion': defineAsk(progressRequest, async (input, context) => {
     await context.refresh()
     return progressOf(input, context.view)

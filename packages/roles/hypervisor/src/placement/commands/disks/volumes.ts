@@ -164,7 +164,7 @@ export const volumeAsks: Asks = {
       const [note = ''] = await undefine([volume], context)
       return { name, state: 'removed', note }
     },
-    WRITE_ONE
+    { ...WRITE_ONE, announces: true }
   )
 }
 

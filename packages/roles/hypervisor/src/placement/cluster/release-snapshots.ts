@@ -1,0 +1,34 @@
+/**
+ * The snapshots from before releases that are not uploaded yet. Neither a move nor a standby takes such a snapshot
+ * along, so a drain waits for its upload. Pure.
+ */
+import { RELEASE_SNAPSHOT, readRows } from '@hivemind/contracts'
+import type { Vm } from '../../shared/vm.ts'
+import type { PlacementView } from '../view.ts'
+import { groupOf, leaderOf } from './groups.ts'
+
+type View = Pick<PlacementView, 'rows' | 'vms' | 'hosts'>
+
+const partsByVolume = (rows: View['rows']) => Map.groupBy(
+  readRows(RELEASE_SNAPSHOT, [...rows.values()]).flatMap(({ definition: { app, release, state, volumes } }) =>
+    state === 'wanted' || state === 'taken' ? volumes.map(({ id, node }) => ({ id, node, app, release })) : []),
+  ({ id }) => id
+)
+
+const cache = new WeakMap<View['rows'], ReturnType<typeof partsByVolume>>()
+
+/** The titles of the snapshots that only these volumes have. */
+export function unsavedSnapshots (vms: readonly Vm[], { rows }: View): readonly string[] {
+  const parts = cache.get(rows) ?? partsByVolume(rows)
+  cache.set(rows, parts)
+  const own = vms.flatMap(({ id, parent }) => parts.get(id)?.filter(({ node }) => node === parent) ?? [])
+  return [...new Set(own.map(({ app, release }) => `the snapshot of ${app} from before release ${release}`))]
+}
+
+/** Why a drain does not begin to move a guest with its group; undefined if no snapshot holds it back. */
+export function uploadDelay (vm: Vm, view: View): string | undefined {
+  const group = groupOf(vm, view)
+  const [snapshot] = unsavedSnapshots([vm, ...group], view)
+  return snapshot && `it waits for the upload of ${snapshot}; to move without that: ` +
+    `hivemind vm migrate ${(leaderOf(group, view) ?? vm).name}`
+}

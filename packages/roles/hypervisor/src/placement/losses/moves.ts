@@ -1,0 +1,27 @@
+/** What a drain, a move or a promotion takes away. Each line completes "this ...". Pure. */
+import { portText } from '../../shared/exposure.ts'
+import { declared, isGuest, isQemuMachine, type Vm } from '../../shared/vm.ts'
+import { unsavedSnapshots } from '../cluster/release-snapshots.ts'
+import { isReplaceable, isService } from '../cluster/replicas.ts'
+import type { PlacementView } from '../view.ts'
+
+const serviceTitle = ({ name, replica }: Vm): string =>
+  replica === undefined ? `the guest ${name}` : `the service ${replica.service} of ${replica.application}`
+
+/** QEMU moves a machine while it runs, and a replaceable replica serves until its successor does. */
+export const stopsToMove = (vm: Vm): boolean => isGuest(vm) && isService(vm) && !isReplaceable(vm) && !isQemuMachine(vm)
+
+/** What the clients of these guests lose when the guests leave their node. */
+export const interruptions = (vms: readonly Vm[], { hosts }: PlacementView): readonly string[] =>
+  [...new Set(vms.filter(isService).flatMap(vm => [
+    ...stopsToMove(vm) ? [`interrupts ${serviceTitle(vm)} while it moves`] : [],
+    ...(declared(vm).ports ?? []).map(port =>
+      `closes the port ${portText(port)} of ${serviceTitle(vm)} on ${hosts.get(vm.parent)?.name ?? 'its node'}`)
+  ]))].sort()
+
+export const droppedSnapshots = (vms: readonly Vm[], view: PlacementView): readonly string[] =>
+  unsavedSnapshots(vms, view).map(snapshot => `drops ${snapshot}, which is not uploaded yet`)
+
+/** The losses of a move or promotion that a user orders. Unlike a drain, it waits for no upload. */
+export const moveLosses = (vms: readonly Vm[], view: PlacementView): readonly string[] =>
+  [...interruptions(vms, view), ...droppedSnapshots(vms, view)]

@@ -1,0 +1,91 @@
+/** What a drain, a move and a removal say first, and what a drain waits for. */
+import { APPLICATION_TAG } from '@hivemind/contracts'
+import t, { type Test } from 'tap'
+import { factName } from '../../../src/shared/facts.ts'
+import { Cluster } from '../placement-cluster.ts'
+
+const INTERRUPTS = 'interrupts the guest db while it moves'
+const DROPS = 'drops the snapshot of shop from before release 4, which is not uploaded yet'
+
+async function settle (cluster: Cluster, stateOfB: object = {}): Promise<void> {
+  Object.assign(cluster.nodes[1] ?? {}, stateOfB)
+  for (let round = 0; round < 6; round++) {
+    cluster.update()
+    await cluster.role.settled()
+  }
+}
+
+/** The container `db` runs on b with the volume `data`, beside a virtual machine. */
+async function running (t: Test): Promise<Cluster> {
+  const cluster = new Cluster()
+  t.teardown(async () => await cluster.role.stop())
+  await cluster.run('define', { name: 'db', driver: 'container', volume: ['data:/data'], hint: 'b' })
+  await cluster.run('define', { name: 'machine', hint: 'b' })
+  await cluster.run('start', { names: ['db', 'machine'] })
+  await settle(cluster)
+  return cluster
+}
+
+const forecastOf = async ({ role }: Cluster): Promise<unknown> => await role.ask('drain-forecast', { node: 'b' })
+const onB = ({ rows }: Cluster): string[] => rows.filter(({ parent }) => parent === 'b').map(({ name }) => name).sort()
+
+t.test('a drain and a move name the same interruption, and none for a virtual machine', async t => {
+  const cluster = await running(t)
+  t.same(await forecastOf(cluster), { stranded: [], delayed: [], interrupted: ['db'], losses: [INTERRUPTS] })
+  t.same(await cluster.role.lossesOfAsk('vm-migrate', { names: ['db', 'machine'] }), [INTERRUPTS])
+  t.same(await cluster.role.lossesOfAsk('vm-migrate', { names: ['db'], to: 'b' }), [])
+})
+
+t.test('the forecast names a failing guest, which the drain does not move', async t => {
+  const cluster = await running(t)
+  cluster.more['b'] = { [factName(cluster.vm('db').id)]: { state: 'restarting', install: 1, problem: 'it crashes' } }
+  await settle(cluster)
+  t.match(await forecastOf(cluster), { delayed: { length: 1, 0: { name: 'db', reason: 'it crashes' } } })
+  await settle(cluster, { isDraining: true })
+  t.same(onB(cluster), ['db', 'volume.data'])
+})
+
+t.test('the forecast promises no move from an unreachable node', async t => {
+  const cluster = await running(t)
+  await settle(cluster, { reachable: false })
+  const delayed = ['db', 'machine'].map(name => ({ name, reason: 'its node is unreachable' }))
+  t.same(await forecastOf(cluster), { stranded: [], delayed, interrupted: [], losses: [] })
+})
+
+t.test('a drain waits for the upload of the snapshot from before a release', async t => {
+  const cluster = await running(t)
+  cluster.snapshot('taken')
+  await settle(cluster, { isDraining: true })
+  t.same(onB(cluster), ['db', 'volume.data'])
+  const reason = /waits for the upload of the snapshot of shop .* hivemind vm migrate db$/
+  t.match(await forecastOf(cluster), { delayed: [{ name: 'db', reason }] })
+  t.match(await cluster.role.ask('volume-show', { name: 'data' }), { problem: reason })
+  cluster.snapshot('saved')
+  await settle(cluster)
+  t.same(onB(cluster), [])
+})
+
+t.test('a move says that it drops that snapshot, and does not wait', async t => {
+  const cluster = await running(t)
+  cluster.snapshot('taken')
+  await settle(cluster, { isDraining: true })
+  t.same(await cluster.role.lossesOfAsk('vm-migrate', { names: ['db'] }), [INTERRUPTS, DROPS])
+  await cluster.run('migrate', { names: ['db'] })
+  await settle(cluster)
+  t.same(onB(cluster), [])
+})
+
+t.test('the removal of a volume names its application only while that is deployed', async t => {
+  const cluster = await running(t)
+  await cluster.run('stop', { names: ['db'] })
+  await cluster.run('undefine', { names: ['db'] })
+  const lossesAsShop = async (): Promise<readonly string[]> => {
+    const tags = { [APPLICATION_TAG]: 'shop' }
+    cluster.role.apply({ resources: cluster.role.resources.map(row => ({ ...row, tags, version: row.version + 1 })) })
+    return await cluster.role.lossesOfAsk('volume-remove', { name: 'data' })
+  }
+  t.same(await lossesAsShop(), [])
+  await cluster.role.ask('network-add', { name: 'shop', subnet: '10.20.0.0/24' })
+  cluster.snapshot('taken')
+  t.match(await lossesAsShop(), [/^takes the volume data from the deployed application shop/, DROPS])
+})
