@@ -28,7 +28,7 @@ const backupProblems = async (): Promise<string[]> => (await cluster.living.clie
   .filter(({ type }) => type === 'backups-stopped').map(({ severity, cause }) => `${severity}: ${cause}`)
 
 t.before(async () => {
-  runSystem('ip', 'route', 'add', 'blackhole', '10.208.0.0/16')
+  runSystem('env', ...cluster.network.prefix('a'), 'ip', 'route', 'add', 'blackhole', '10.208.0.0/16')
   await shop.start()
 })
 
