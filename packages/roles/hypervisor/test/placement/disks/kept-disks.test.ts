@@ -27,9 +27,9 @@ class Cluster {
   readonly #timer = setInterval(() => this.#pass(), 10)
   #seq = 0
 
-  constructor (id: string, resources: readonly ResourceRow[] = [], keepRemovedDays = 7) {
+  constructor (id: string, resources: readonly ResourceRow[] = [], keepRemovedDays = 7, settings = {}) {
     const cluster = { id, name: id }
-    const config = { drivers: { sleeper }, port: 0, reservedMiB: 0, storages, keepRemovedDays }
+    const config = { drivers: { sleeper }, port: 0, reservedMiB: 0, storages, keepRemovedDays, ...settings }
     this.node = harness(hypervisor, { config, self, cluster })
     this.log = harness(placement, { self, cluster, secrets: {} })
     for (const role of [this.node, this.log]) role.apply({ resources }).grant()
@@ -230,4 +230,12 @@ t.test('a saved definition of any size is read back from facts completely, or no
     t.same(readSaved('V1', Object.fromEntries(facts)), saved)
     t.equal(readSaved('V1', Object.fromEntries(facts.slice(0, -1))), null)
   }
+})
+
+t.test('a node that keeps disks reports that it does not use a new directory', async t => {
+  await cluster.stop()
+  cluster = new Cluster('last', [], 7, { directory: join(directory, 'second-disk') })
+  await cluster.node.settled()
+  const { cause } = (await cluster.node.problems()).find(({ type }) => type === 'directory-unused') ?? {}
+  t.equal(cause, `a does not follow the setting "directory" yet, because it has guests or kept disks in ${directory}`)
 })
