@@ -111,7 +111,7 @@ export const definitionAsks: Asks = {
     expectOpen(vms, context)
     const notes = await undefine(vms, context)
     return vms.map(({ name }, index) => ({ name, state: 'undefined', note: notes[index] ?? '' }))
-  }, WRITE_GUESTS)
+  }, { ...WRITE_GUESTS, announces: true })
 }
 
 export const definitionCommands: Commands = {

@@ -19,7 +19,7 @@ import { ROLE_CLIENTS } from '../../../generated/role-clients.ts'
 import { forecastNode, forecastRenaming } from '../../../roles/forecast.ts'
 import { cancelledUpdate } from '../../../roles/losses.ts'
 import { rolesText } from '../../../terminal/roles-text.ts'
-import { waitForDataToMove, waitForHandover } from './drain.ts'
+import { announceDrain, drainLines, waitForDataToMove, waitForHandover } from './drain.ts'
 import { checkUnmanaged, checkVoter, removalPlan, removeProcesses } from './removal.ts'
 import { factRows, nodeState, nodeTable, seenRows, tagsText, treeText, withParents } from './text.ts'
 
@@ -259,7 +259,7 @@ export const nodeDrain = defineCommand({
     'the last instance. Roles with a limited number of holders move to other nodes within a ' +
     'second. Roles that run on every node and processes keep running until you stop them. Guests move away, and ' +
     'the command waits for them. Exit code 10 means that the roles or guests that it names are still there; guests ' +
-    'go on moving if they can. A dry run names the guests that fit on no other node, or must stop to move.',
+    'go on moving if they can. Like its dry run, it names the services that it interrupts, and what cannot move.',
   examples: ['hivemind node drain px-09 --reason "new kernel"', 'hivemind node drain px-09 --undo'],
   operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
   options: {
@@ -270,30 +270,23 @@ export const nodeDrain = defineCommand({
       about: 'Maximum time to wait for guests after that.'
     },
     detach: { kind: 'flag', about: 'Do not wait for guests, or with --undo for the balancer.' },
+    yes: yesOption,
     'dry-run': dryRunOption,
     reason: reasonOption
   },
   async run ({ operands: [name = ''], options }, context) {
-    const { undo, wait, reason } = options
+    const { undo, wait, reason, yes } = options
     const client = await context.client()
     if (undo && !options.detach && !options['dry-run'])
       for (const waitUntilReady of await ROLE_CLIENTS.extensionsOf('node drain --undo'))
         await waitUntilReady(context, name)
+    const forecast = undo ? undefined : await announceDrain(context, name, { yes, dryRun: options['dry-run'] })
     const reply = await client.call('member-drain', {
       params: { name }, body: { draining: !undo, dryRun: options['dry-run'], ...reasonOf(reason) }
     })
     const { member, roles, place: position } = reply.item
-    const holds = roles.length === 0 ? '' : `; moving ${roles.join(', ')}`
-    const sentence = undo ? `cancelled the drain of ${member.name}` : `${member.name} is draining${holds}`
-    const forecast = options['dry-run'] && !undo
-      ? await (await ROLE_CLIENTS.soleExtensionOf('node drain --dry-run'))(context, member.id)
-      : undefined
-    const lines = [
-      sentence,
-      ...forecast?.stranded.map(one => `${one.name} fits on no other node: ${one.reason}`) ?? [],
-      ...forecast?.interrupted.map(one => `${one} must stop while its volumes move`) ?? []
-    ]
     const shown = { ...reply, item: { ...reply.item, ...forecast } }
+    const lines = undo ? [`cancelled the drain of ${member.name}`] : drainLines(shown.item)
     context.output.show(resultOf(shown, style => [...lines, processPositionText(style, position)].join('\n')))
     if (undo || position === null) return EXIT.ok
     const stay = await waitForHandover(context, client, member.id, roles, wait)
