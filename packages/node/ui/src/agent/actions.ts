@@ -93,7 +93,13 @@ export const drain = (name: string): Action => ({
   label: 'Drain', question: `Drain ${name}?`,
   consequence: 'It gets no new work. Its guests move to other nodes, and so do roles with a limited number of holders.',
   command: ['node', 'drain', name], reason: 'optional', isDisruptive: true, done: `${name} is draining.`,
-  ...setDraining(name, true)
+  ...setDraining(name, true),
+  async losses () {
+    if (!(await call('role-list', {})).items.some(role => role.name === 'placement')) return []
+    const query = { input: JSON.stringify({ node: name }) }
+    const { item } = await call('role-look', { params: { name: 'placement', ask: 'drain-forecast' }, query })
+    return (item.answer as { readonly losses?: readonly string[] }).losses ?? []
+  }
 })
 
 export const endDrain = (name: string): Action => ({

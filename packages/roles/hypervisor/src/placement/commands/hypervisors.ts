@@ -32,8 +32,10 @@ export const hypervisorAsks: Asks = {
       }
     })
   }, { reads: true }),
-  'drain-forecast': defineAsk(z.strictObject({ node: z.string().max(128) }), ({ node }, { view }) =>
-    forecastDrain(node, view, scorers.present), { reads: true }),
+  'drain-forecast': defineAsk(z.strictObject({ node: z.string().max(128) }), ({ node }, { view }) => {
+    const id = [...view.hosts.values()].find(({ name }) => name === node)?.id ?? node
+    return forecastDrain(id, view, scorers.present)
+  }, { reads: true }),
   warnings: defineAsk(z.strictObject({}), (_, { view }) => runcWarnings(view), { reads: true })
 }
 
