@@ -1,6 +1,5 @@
 /** The problems of applications, guests and volumes, while all nodes run. */
 
-import { transferKeyProblem } from '../../packages/roles/hypervisor/src/shared/transfer-secret.ts'
 import { findProgram } from '@hivemind/system'
 import { problemsOf } from '../../packages/roles/deployer/src/rollout/problems.ts'
 import { jobProblems } from '../../packages/roles/deployer/src/rollout/runs/history.ts'
@@ -20,6 +19,7 @@ import { placementProblems, problemOf } from '../../packages/roles/hypervisor/sr
 import { clearNetworkProblems, runcWarnings } from '../../packages/roles/hypervisor/src/placement/security-warnings.ts'
 import { failedPromotion, lostWritesProblems } from '../../packages/roles/hypervisor/src/placement/standbys/status.ts'
 import type { PlacementView } from '../../packages/roles/hypervisor/src/placement/view.ts'
+import { transferKeyProblem } from '../../packages/roles/hypervisor/src/shared/transfer-secret.ts'
 import { type Replica, readVm, type Vm, type Volume } from '../../packages/roles/hypervisor/src/shared/vm.ts'
 import { casesOf, dryRun, type Raised } from './case.ts'
 import { CONTAINER, type Site } from './site.ts'

@@ -12,6 +12,7 @@ export { type FailureAge, failureAges } from './membership/failure-age.ts'
 export { frameError, stamp } from './membership/peer-authorization.ts'
 export { addressesOf } from './membership/peers.ts'
 export type { QuarantineReason } from './membership/quarantine.ts'
+export { OBSERVATION_PREFIX, observationKey, reportedData } from './membership/reported-data.ts'
 export type * from './message.ts'
 export { IDLE_TICKS_MAX, idleTicks } from './next-deadline.ts'
 export { type HashAt, withOwnHash, withPrevHash } from './replication/history-hash.ts'
@@ -22,7 +23,6 @@ export {
   type ReportedEntry,
   type SurvivorReport
 } from './replication/recovery-plan.ts'
-export { OBSERVATION_PREFIX, observationKey, reportedData } from './membership/reported-data.ts'
 export { bootstrapEntries, type KernelOptions, type StartedKernel, startKernel } from './start.ts'
 export type { EndedGrant, Kernel } from './state.ts'
 export { believeStep, type ClockStep, readClock, type SteadyClock, startClock } from './steady-clock.ts'

@@ -56,7 +56,9 @@ export const role = defineRole({
   endsChildren: true,
   watches: {
     members: true,
-    resources: [...KINDS, MACHINE.name, BACKUP_RECORD.name, BACKUP_REPOSITORY.name, RELEASE_SNAPSHOT.name, ...ACCESS_KINDS],
+    resources: [
+      ...KINDS, MACHINE.name, BACKUP_RECORD.name, BACKUP_REPOSITORY.name, RELEASE_SNAPSHOT.name, ...ACCESS_KINDS
+    ],
     feeds: [GUESTS, HYPERVISORS]
   },
   proposes: { resources: KINDS },

@@ -43,7 +43,8 @@ export class Cluster {
   /** Write the snapshot that the volume `data` has got before a release, as the deployer does. */
   snapshot (state: 'taken' | 'saved'): void {
     const { id, parent: node } = this.vm('volume.data')
-    const definition = { app: 'shop', release: 4, state, at: 1, isAdminOnly: false, volumes: [{ id, name: 'data', node }] }
+    const volumes = [{ id, name: 'data', node }]
+    const definition = { app: 'shop', release: 4, state, at: 1, isAdminOnly: false, volumes }
     const row = { id: 'S1', kind: RELEASE_SNAPSHOT.name, name: 'shop.before-4', parent: '', tags: {}, keys: [] }
     const others = this.role.resources.filter(one => one.id !== row.id)
     this.role.apply({ resources: [...others, { ...row, version: ++this.#seq, definition }] })

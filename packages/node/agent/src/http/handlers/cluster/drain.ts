@@ -1,12 +1,13 @@
 /** The handler for draining a member, which moves its roles to other members. */
 
-import { type Control, fenceOf } from '@hivemind/control'
+import { fenceOf } from '@hivemind/control'
 import { obstacleToHolding } from '@hivemind/kernel'
-import { type HandlersOf, one } from '../../call/call.ts'
+import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'
 
-function hasSuccessor (control: Control, name: string): boolean {
+function hasSuccessor ({ node }: AnyCall, name: string): boolean {
+  const control = node.control()
   const role = control.roles.get(name)
   return role !== undefined && [...control.members.keys()]
     .some(id => fenceOf(control, name, id) === null && obstacleToHolding(control, role, id) === null)
@@ -17,7 +18,7 @@ export const handlers: HandlersOf<'drain'> = {
     const { draining, dryRun, reason } = call.body
     const { id, name } = await memberNamed(call, call.params.name)
     const held = [...call.node.control().grants.values()].filter(({ member }) => member === id).map(({ role }) => role)
-    const staying = held.filter(role => !hasSuccessor(call.node.control(), role))
+    const staying = held.filter(role => !hasSuccessor(call, role))
     const fact = draft(call, 'member-drained', { member: id, draining }, { reason })
     const place = dryRun ? null : await proposeOne(call, fact)
     return one(call, 'MemberDrained', { place, member: { id, name }, draining, roles: held, staying }, 'linearizable')

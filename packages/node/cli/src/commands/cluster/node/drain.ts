@@ -14,7 +14,7 @@ export async function announceDrain (
   const client = await context.client()
   const { item } = await client.call('member-drain', { params: { name }, body: { dryRun: true } })
   const forecast = await (await ROLE_CLIENTS.soleExtensionOf('node drain'))(context, item.member.id)
-  const { interrupted = [], losses = interrupted.map(one => `interrupts ${one} while it moves`) } = forecast ?? {}
+  const losses = forecast?.losses ?? forecast?.interrupted.map(one => `interrupts ${one} while it moves`) ?? []
   await announce(context, losses, options)
   return forecast
 }

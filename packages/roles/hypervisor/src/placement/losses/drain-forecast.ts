@@ -9,13 +9,13 @@ import { currentFact, isReachable } from '../cluster/nodes.ts'
 import { uploadDelay } from '../cluster/release-snapshots.ts'
 import { isGlobal, isPendingJob, isReplaceable } from '../cluster/replicas.ts'
 import { isReadyToLeave } from '../guests/revisions.ts'
-import { interruptions, stopsToMove } from '../losses/moves.ts'
+import { ClusterCapacity } from '../scheduler/rank.ts'
+import type { Scorer } from '../scheduler/scoring.ts'
 import { standbyGroupOf, standbyGroups } from '../standbys/groups.ts'
 import { candidatesFor } from '../standbys/nodes.ts'
 import { leavesByStandby } from '../standbys/promotion.ts'
 import type { PlacementView } from '../view.ts'
-import { ClusterCapacity } from './rank.ts'
-import type { Scorer } from './scoring.ts'
+import { interruptions, stopsToMove } from './moves.ts'
 
 interface Obstacle { readonly name: string, readonly reason: string }
 
