@@ -6,8 +6,8 @@
  */
 import { parseDuration } from '@hivemind/base'
 import * as z from 'zod'
-import { hostNames } from '../guests/identity.ts'
 import { type DefinitionOf, defineKind } from '../kind.ts'
+import { hostNames } from './host-names.ts'
 
 export const BACKUP_ROLE = 'hivemind-backup'
 

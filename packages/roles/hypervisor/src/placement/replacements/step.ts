@@ -15,7 +15,7 @@ import {
   advanceSet, allowExpiry, assignNode, completeDisks, dropMove, endSuspension, expiresWith, hasDisks, isMoving,
   isSuspended, leaveSet, lifeOf, matchesInstallation, moveOf, NO_RESTORE, type Replaced, type Replacement,
   rulesDuring, saveDisks, suspendGuest, takeOver, unassignNode, vmKeys, volumeStateOf, wasAdopted, wasCompleted,
-  wasEverCompleted, wasEverPlaced 
+  wasEverCompleted, wasEverPlaced
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { declared, hasNode, isGuest, isReplica, readVm, type Vm, withChange } from '../../shared/vm.ts'

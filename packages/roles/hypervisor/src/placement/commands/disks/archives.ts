@@ -6,7 +6,7 @@
  * existing disks stay in use until the new ones are complete.
  */
 import {
-  APPLICATION_TAG, checkRestore, firstInstallation, type ReplacementDraft, unassignNode, vmKeys, volumeLike 
+  APPLICATION_TAG, checkRestore, firstInstallation, type ReplacementDraft, unassignNode, vmKeys, volumeLike
 } from '@hivemind/contracts'
 import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
