@@ -33,12 +33,14 @@ function stopNotes (services: readonly DraftedService[], serving: readonly Servi
 const volumesOf = (services: ReadonlyArray<Pick<DraftedService, 'spec'>>): Set<string> =>
   new Set(services.flatMap(({ spec }) => spec.volumes.map(({ name }) => name)))
 
+const keepsAddress = (spec: ServiceSpec): boolean => stopsForVolumes(spec, spec) || sharesNetwork(spec)
+
 const STALE_ADDRESS = 'one that looks a name up only once fails until its test or health check restarts it'
 
 /** Replicas have new addresses, which a program that has looked up the name once never learns. */
 function addressNotes (services: readonly DraftedService[]): string[] {
   const moving = new Set(services.filter(({ change, spec }) => change.action === 'change' && !spec.job)
-    .filter(({ spec }) => !stopsForVolumes(spec, spec) && !sharesNetwork(spec)).map(({ name }) => name))
+    .filter(({ spec }) => !keepsAddress(spec)).map(({ name }) => name))
   const staying = services.filter(({ keeps, spec }) =>
     keeps !== undefined && !spec.job &&
     spec.dependsOn.some(({ service }) => moving.has(service) && service !== spec.runtime?.networkOf))
@@ -50,7 +52,7 @@ function addressNotes (services: readonly DraftedService[]): string[] {
 /** The same holds for the addresses that `app scale` takes away. @param counts - the new numbers of replicas */
 export function scaleNotes (services: readonly ServiceVersion[], counts: ReadonlyMap<string, number>): string[] {
   const shrinking = new Set(services.filter(({ name, replicas }) => (counts.get(name) ?? replicas) < replicas)
-    .map(({ name }) => name))
+    .filter(({ name, spec }) => counts.get(name) !== 0 || !keepsAddress(spec)).map(({ name }) => name))
   const callers = services.filter(({ spec }) => !spec.job && spec.dependsOn.some(one => shrinking.has(one.service)))
   const text = `these depend on a service that loses replicas; ${STALE_ADDRESS}`
   return listed(text, callers.map(({ name }) => name))
