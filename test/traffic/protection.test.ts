@@ -69,7 +69,7 @@ t.test('the users of the file get in, also at a route that a command adds', asyn
   t.match((await apply('a.test', 'ann')).exposed, [{ to: 'users with a password' }])
   t.equal(await statusFor('ann', 'a.test'), 200)
   t.match(await cluster.run(['route', 'add', 'c.test', '--to', 'service:shop-web']),
-    { code: 0, stderr: /inherits the password of a.test/ })
+    { code: 0, stdout: /inherits the password of a.test/ })
   await apply('a.test', 'bob')
   t.strictSame([await statusFor('ann', 'c.test'), await statusFor('bob', 'c.test')], [401, 200])
   await cluster.hivemind('route', 'remove', 'c.test')
@@ -89,9 +89,17 @@ t.test('the password of a command outlasts another host, a rollback and a remova
 
 t.test('a configuration file says what it would open', async t => {
   const routes = 'routes: { a.test/cgi-bin: { to: [service:shop-web] }, "tcp:5432": { to: [service:db] } }\n'
-  const { stdout, stderr } = await cluster.run(['plan', '-f', save('hivemind.yaml', routes)])
+  const { stdout, stderr } = await cluster.run(['plan', '-f', save('hivemind.yaml', `hivemind: 1\n${routes}`)])
   t.match(stdout + stderr, /this removes the password and "deny 192.0.2.1" of a.test\/cgi-bin/)
   t.match(stdout + stderr, /this opens service:db at tcp:5432 to everybody/)
+})
+
+t.test('a configuration file writes a restricted path before the open route above it', async t => {
+  const routes = 'routes: { d.test: { to: [service:db] }, d.test/admin: { to: [service:db], auth: nginx.staff } }\n'
+  await cluster.hivemind('apply', '-f', save('hivemind.yaml', `hivemind: 1\n${routes}`), '--yes')
+  const { items } = await cluster.living.client.call('resource-list', { query: { kind: 'route' } })
+  const written = items.toSorted((one, other) => one.createdIndex - other.createdIndex).map(({ name }) => name)
+  t.strictSame(written, ['a.test', 'd.test_admin', 'd.test'])
 })
 
 t.test('no stranger got in', async t => {

@@ -4,14 +4,14 @@
  */
 import {
   type Access, APPLICATION_USERS_PREFIX, accessFields, accessIn, type Inheritance, isRestricted, OPEN_ACCESS,
-  PRIVATE_NETWORKS, ROUTE, type RouteEntry, RouteTable, routeEntryOf, withInherited
+  PRIVATE_NETWORKS, ROUTE, type RouteEntry, RouteTable, routeEntryOf, routeKey, withInherited
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { supportsRouteAccess } from '../compat.ts'
 import { ACCESS_RECORD, type Release } from '../kinds.ts'
 import { withoutSettings } from '../rollout/resources/route-settings.ts'
 import type { NamedSpec } from '../state/applications.ts'
-import { type Ingress, ingressesOf, TAGS, usersPrefix, usersSecretsOf } from '../state/names.ts'
+import { type Ingress, ingressesOf, sha256, TAGS, usersPrefix, usersSecretsOf } from '../state/names.ts'
 import { listOf, type Snapshot } from '../state/snapshot.ts'
 import { isPrivateList, lastingAccess, withoutPrivateList } from './records.ts'
 
@@ -31,6 +31,9 @@ interface Sources {
   /** The routes that come with the next release and have `auth`. */
   readonly coming: RouteTable
 }
+
+/** In this order, the list is not taken for the route's own `public: false`, and so does not follow the file. */
+const INHERITED_PRIVATE_LIST = PRIVATE_NETWORKS.toSorted()
 
 const entryOf = ({ match, offer, auth = '' }: Ingress): RouteEntry =>
   ({ ...match, target: `service:${offer}`, access: { ...OPEN_ACCESS, auth } })
@@ -109,9 +112,19 @@ export class ReleaseAccess {
     const found = table.inheritance(entryOf(ingress), this.#siblingsOf(service, own))
     // A copy of the file's own list would stay when the file drops that list.
     const row = ingress.settings?.allow === undefined ? undefined : own.find(one => one === found.from)?.row
-    const access = row === undefined ? found.access : { ...found.access, allow: lastingAccess(row).allow }
+    const listed = row === undefined ? found.access.allow : lastingAccess(row).allow
+    const allow = listed.length === 0 && this.#wouldPublish(ingress, table) ? INHERITED_PRIVATE_LIST : listed
+    const access = { ...found.access, allow }
     const from = access.auth === '' && !ingress.auth ? coming.serving(ingress.match) : undefined
     return from === undefined ? { ...found, access } : { from, access: { ...access, auth: from.access.auth } }
+  }
+
+  /** Whether a new public route takes a path from one that has `public: false`, and keeps that. */
+  #wouldPublish ({ match, isPublic, settings }: Ingress, table: RouteTable): boolean {
+    const above = table.serving(match)
+    if (!isPublic || settings?.allow !== undefined || above?.host !== match.host) return false
+    const key = routeKey(above, sha256)
+    return this.#former.get(key)?.isPublic === false && this.#next.get(key)?.isPublic !== true
   }
 
   /** A service without routes may be a renamed one, and so follows the services that the release removes. */
@@ -127,10 +140,10 @@ export class ReleaseAccess {
 
   #findSources (): Sources {
     const own = this.#snapshot.ownedBy(this.#app, ROUTE.name).flatMap(row => this.#ownSource(row) ?? [])
-    // In another order, the private networks of somebody else's route are not taken for this file's `public: false`.
     const foreign = this.#snapshot.view.resources
       .filter(({ kind, tags }) => kind === ROUTE.name && tags[TAGS.app] !== this.#app)
-      .map(({ definition }) => routeEntryOf({ ...definition, allow: listOf(definition['allow']).toSorted() }))
+      .map(({ definition }) =>
+        routeEntryOf({ ...definition, ...isPrivateList(definition['allow']) && { allow: INHERITED_PRIVATE_LIST } }))
     const coming = [...this.#next.values()].filter(({ key, auth }) => auth && !this.#former.has(key))
     return { own, table: new RouteTable([...own, ...foreign]), coming: new RouteTable(coming.map(entryOf)) }
   }

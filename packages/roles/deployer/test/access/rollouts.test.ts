@@ -57,6 +57,14 @@ t.test('a new path, a second host, a mistyped host and its rollback are never op
   t.strictSame(audiences(model), { 'a.test': 'users with a password in the networks of allow' })
 })
 
+t.test('a new path gets the networks that the file gives to the route above it', async t => {
+  const model = new Model()
+  const above = [at('a.test', { public: false }), at('b.test', { settings: { allow: RULES.allow } })]
+  await apply(t, model, site(...above))
+  await apply(t, model, site(...above, at('a.test/api'), at('b.test/api')))
+  t.has(audiences(model), { 'a.test_api': 'private networks', 'b.test_api': 'the networks of allow' })
+})
+
 t.test('a route returns with its last rules, and an open one stays open', async t => {
   const drafts = site(at('a.test'), at('a.test/open'))
   const model = await restricted(drafts)

@@ -4,7 +4,9 @@ import {
   ask, type Change, type Outcome, oneByOne, pickFields, presentOf, type RoleSection, removeResource, type Session,
   type Spec, shippedRows, stateOf, writeResource
 } from '@hivemind/command/configuration'
-import { parseMatch, ROUTE, routeKey, routeName, routeSettings, TCP_IDLE_SECONDS } from '@hivemind/contracts'
+import {
+  accessIn, isRestricted, parseMatch, ROUTE, routeKey, routeName, routeSettings, TCP_IDLE_SECONDS
+} from '@hivemind/contracts'
 import * as z from 'zod'
 import { TURNED_OFF } from '../routes/defaults.ts'
 
@@ -31,8 +33,13 @@ export const section: RoleSection = {
     .map(row => presentOf(row, keyOf(row.definition), specOf(row.definition, keyOf(row.definition)))),
   roleOf: () => ROLE,
   dependsOn: ['port', 'httpsPort', 'grpcPort', 'directories', 'sockets', 'tcpPermitted'],
-  perform: oneByOne(send)
+  perform: async (changes, session, report) =>
+    await oneByOne(send)(changes.toSorted((one, other) => turnOf(one) - turnOf(other)), session, report)
 }
+
+/** A restricted route comes first and leaves last, so that no open route serves its paths in between. */
+const turnOf = ({ wanted, present }: Change): number =>
+  isRestricted(accessIn(wanted?.spec ?? {})) ? -1 : Number(isRestricted(accessIn(present?.spec ?? {})))
 
 async function send (change: Change, session: Session): Promise<Outcome> {
   const { key, wanted, present } = change
