@@ -16,6 +16,8 @@ export interface JoinTokenOptions extends WriteOptions {
 }
 
 export interface NewJoinToken {
+  /** For `revokeToken`. Agents before 0.1.5 send none. */
+  readonly id?: string
   /** For `hivemind join --token`. The cluster stores only a hash of it, so it cannot be read again. */
   readonly token: string
   /** Addresses of the voters, to join through: `host:port`. */
@@ -41,6 +43,12 @@ export interface Membership {
    * @throws {HivemindError} HIVE_ROLE_UNDECLARED; HIVE_TOKEN_LIMIT when the cluster has too many
    */
   readonly createToken: (options?: JoinTokenOptions) => Promise<NewJoinToken>
+  /**
+   * Revoke a token of `createToken`, with the same declaration. It may be used or gone already.
+   *
+   * @throws {HivemindError} HIVE_ROLE_UNDECLARED
+   */
+  readonly revokeToken: (id: string, options?: WriteOptions) => Promise<void>
   /**
    * Remove a node that does not exist any more. It may have been removed already. Its identity cannot return.
    *
@@ -77,6 +85,7 @@ export const membershipRequest = z.discriminatedUnion('event', [
   z.strictObject({
     event: z.literal('member-removed'), cause, member: named(NAMES.reference), reason: z.string().max(512)
   }),
+  z.strictObject({ event: z.literal('token-revoked'), cause, id: z.string().max(64) }),
   z.strictObject({ event: z.null(), member: named(NAMES.reference) })
 ])
 export type MembershipRequest = z.output<typeof membershipRequest>
@@ -87,13 +96,17 @@ export function makeMembership (
 ): Membership {
   const send = async (input: MembershipRequest): Promise<unknown> => {
     signal.throwIfAborted()
-    if (input.event === null || proposes.events.includes(input.event)) return await request(MEMBERSHIP_REQUEST, input)
-    const message = `role ${role} does not declare ${input.event} in "proposes.events"`
+    const event = input.event === 'token-revoked' ? 'token-created' : input.event
+    if (event === null || proposes.events.includes(event)) return await request(MEMBERSHIP_REQUEST, input)
+    const message = `role ${role} does not declare ${event} in "proposes.events"`
     throw new HivemindError(errorFrom('HIVE_ROLE_UNDECLARED', message))
   }
   return {
     createToken: async ({ ttlMs = TTL_MS, tags = {}, cause } = {}) =>
       await send({ event: 'token-created', ttlMs, tags: { ...tags }, cause: causeText(cause) ?? '' }) as NewJoinToken,
+    async revokeToken (id, { cause } = {}) {
+      await send({ event: 'token-revoked', id, cause: causeText(cause) ?? '' })
+    },
     async removeNode ({ id }, reason, { cause } = {}) {
       await send({ event: 'member-removed', member: id, reason: reason.slice(0, 512), cause: causeText(cause) ?? '' })
     },

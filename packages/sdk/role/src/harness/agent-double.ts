@@ -122,9 +122,10 @@ export function answerMembership (
 ): { readonly members: readonly MemberRow[], readonly answer: NewJoinToken | readonly RoleOnNode[] | null } {
   const request = membershipRequest.parse(input)
   if (request.event === null) return { members, answer: [] }
+  if (request.event === 'token-revoked') return { members, answer: null }
   if (request.event === 'token-created') {
     const peers = members.filter(({ id }) => id === self.id).flatMap(({ addresses }) => addresses)
-    return { members, answer: { token: 'hmj_test', peers, expiresAt: Date.now() + request.ttlMs } }
+    return { members, answer: { id: 'test', token: 'hmj_test', peers, expiresAt: Date.now() + request.ttlMs } }
   }
   const found = members.find(({ id }) => id === request.member)
   if (found?.reachable === true)

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { HivemindError, type NodeId, nodeId, wallMs } from '@hivemind/base'
 import {
-  type Control, type Draft, type EntryBodies, errorFromCode, fenceOf, mayRunOn, type Role
+  type Control, type Draft, type EntryBodies, errorFromCode, fenceOf, isTokenSpent, mayRunOn, type Role
 } from '@hivemind/control'
 import {
   MEMBERSHIP_REQUEST, membershipRequest, NEEDS_REQUEST, type NeedsOfRoles, type NewJoinToken,
@@ -30,7 +30,8 @@ export const membershipRequests = (options: MembershipOptions): Readonly<Record<
     const request = membershipRequest.parse(input)
     if (request.event === null) return await rolesOf(options, nodeId(request.member))
     const { event, cause } = request
-    checkCaller(caller, event, options)
+    checkCaller(caller, event === 'token-revoked' ? 'token-created' : event, options)
+    if (event === 'token-revoked') return await revokeToken(options, caller, request.id, cause)
     if (event === 'token-created') return await createToken(options, caller, request.ttlMs, request.tags, cause)
     return await removeNode(options, caller, nodeId(request.member), request.reason, cause)
   }
@@ -58,7 +59,14 @@ async function createToken (
   await write(options, caller, { type: 'token-created', body: fact, reason: '', cause })
   const control = options.control()
   const peers = control.voters.flatMap(id => control.members.get(id)?.addresses ?? [])
-  return { token: text(control), peers, expiresAt }
+  return { id: fact.id, token: text(control), peers, expiresAt }
+}
+
+/** A token with more rights than `createToken` gives is an admin's, and stays. */
+async function revokeToken (options: MembershipOptions, caller: RoleCaller, id: string, cause: string): Promise<void> {
+  const token = options.control().tokens.get(id)
+  if (token === undefined || token.voter || token.uses > 1 || isTokenSpent(token, wallMs(options.now()))) return
+  await write(options, caller, { type: 'token-revoked', body: { id }, reason: '', cause })
 }
 
 /**
@@ -100,10 +108,11 @@ async function rolesOf (
   }))
 }
 
+type WriteType = 'token-created' | 'token-revoked' | 'member-removed'
 type Write = {
-  [Type in 'token-created' | 'member-removed']: Pick<Draft, 'reason' | 'cause'> &
+  [Type in WriteType]: Pick<Draft, 'reason' | 'cause'> &
     { readonly type: Type, readonly body: EntryBodies[Type] }
-}['token-created' | 'member-removed']
+}[WriteType]
 
 /** @throws {HivemindError} when the leader refuses it */
 async function write (
