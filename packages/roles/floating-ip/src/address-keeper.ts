@@ -3,7 +3,7 @@
  * explains the lease that keeps two nodes from having an address at once.
  */
 import { uptime } from 'node:os'
-import { ANYBODY } from '@hivemind/contracts'
+import { ANYBODY, LINEAGE_TAG } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { type Address, type AddressDefinition, mayBeElsewhere } from './address.ts'
 import { Assignments } from './assignments.ts'
@@ -162,7 +162,7 @@ export class AddressKeeper {
   }
 
   #decide (entry: AddressView, context: KeeperContext): Decision {
-    const { address, holderName, isHolderPresent } = entry
+    const { address, holderName, isHolderPresent, isInherited } = entry
     const { self: { id: self } } = context
     const [state, now] = [this.#stateOf(entry), bootMs()]
     state.unheldSinceMs = isHolderPresent ? null : state.unheldSinceMs ?? now
@@ -175,7 +175,7 @@ export class AddressKeeper {
     const silentMs = isWatcher
       ? silenceSince(this.#holders.silentMs(address.holder, context), now - state.holder.sinceMs)
       : null
-    return decide({ self, address, ready, isHolderPresent, holderName, silentMs, unheldMs, problem })
+    return decide({ self, address, ready, isHolderPresent, isInherited, holderName, silentMs, unheldMs, problem })
   }
 
   async #hold (entry: AddressView, context: KeeperContext): Promise<void> {
@@ -195,7 +195,7 @@ export class AddressKeeper {
     })
     await Promise.all([
       this.#announceIfDue(entry, state, state.binding),
-      mayBeElsewhere(entry.address) ? this.#write(entry, { former: '' }, context) : null
+      mayBeElsewhere(entry.address) || entry.newLineage ? this.#write(entry, { former: '' }, context) : null
     ])
   }
 
@@ -286,12 +286,14 @@ export class AddressKeeper {
       await this.#write(entry, { former: '' }, context)
   }
 
-  /** Change the resource, unless another node was faster. */
+  /** Change the resource and record its lineage, unless another node was faster. */
   async #write (entry: AddressView, change: Partial<AddressDefinition>, { resources }: KeeperContext) {
-    const { row, address } = entry
-    await resources.change({ id: row.id }, ({ definition }) =>
+    const { row, address, newLineage, isInherited } = entry
+    const isOwn = !isInherited || change.holder !== undefined
+    const lineage = newLineage !== undefined && isOwn && { [LINEAGE_TAG]: newLineage }
+    await resources.change({ id: row.id }, ({ definition, tags }) =>
       definition['holder'] === address.holder && definition['former'] === address.former
-        ? { definition: { ...definition, ...change } }
+        ? { definition: { ...definition, ...change }, tags: { ...tags, ...lineage } }
         : {}, explainChange(entry, change))
   }
 }

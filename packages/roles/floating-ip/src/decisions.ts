@@ -59,6 +59,8 @@ export interface Observation {
   /** Whether the holder can be reached, runs the role, and may have the address. */
   readonly isHolderPresent: boolean
   readonly holderName: string
+  /** Whether the holder may still serve it in the cluster of which this one is a copy. */
+  readonly isInherited?: boolean | undefined
   /** Why this node is not ready; empty if it is. */
   readonly problem: string
   /** For how long the holder has been silent, at least; null when that is unknown. */
@@ -99,6 +101,8 @@ function decideAsOther (observation: Observation): Decision {
   const others = ready.filter(id => id !== holder)
   const turn = moveTo === self && others.includes(self) ? 0 : others.indexOf(self)
   if (turn < 0) return { type: 'leave' }
+  if (observation.isInherited)
+    return moveTo === self ? { type: 'take', reason: 'an operator moved it' } : { type: 'leave' }
   const delayMs = turn * TURN_MS
   if (!isHolderPresent && unheldMs >= delayMs)
     return { type: 'take', reason: holder === '' ? 'no node had it' : `${holderName} was lost` }

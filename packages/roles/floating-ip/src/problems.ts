@@ -19,7 +19,15 @@ export function problemOf (one: AddressView, isMissing: boolean): Problem | null
       : `See why each node is not ready: hivemind address show ${name}`
   } as const
   const held = candidates.find(({ id }) => id === holder)
-  const isAnyReady = candidates.some(({ ready }) => ready)
+  const next = candidates.find(({ ready }) => ready)
+  const isAnyReady = next !== undefined
+  if (one.isInherited && isAnyReady) {
+    return {
+      ...about, type: 'no-node',
+      cause: `${ip} is on no node: this cluster was restored or recovered, and its original may still use the address`,
+      remedy: `If no other cluster uses it: hivemind address move ${name} --to ${next.name}`
+    }
+  }
   if (!isHolderPresent || isMissing) {
     const why = isAnyReady ? 'none has taken it yet, which needs a quorum' : whyNotReady(one)
     const dependsOn = isHolderPresent || holderName === '' ? [] : [`node/${holderName}`]

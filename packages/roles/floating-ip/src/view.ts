@@ -1,6 +1,8 @@
 /** What the role reads from the state of the cluster: addresses, and the nodes that may have them. Pure. */
 import { hash } from 'node:crypto'
-import { ANYBODY, isLeaving, isUnreached, MACHINE, pickFields, ROUTES, readFacts, readRows } from '@hivemind/contracts'
+import {
+  ANYBODY, FIRST_LINEAGE, isLeaving, isUnreached, LINEAGE_TAG, MACHINE, pickFields, ROUTES, readFacts, readRows
+} from '@hivemind/contracts'
 import type { MemberRow, ResourceRow, RoleState } from '@hivemind/role'
 import { parseProbe } from '@hivemind/system'
 import { ADDRESSES, type Address, readAddress } from './address.ts'
@@ -31,6 +33,10 @@ export interface AddressView {
   readonly isHolderPresent: boolean
   /** The log index at which the holder failed, was drained, or began to be deleted by the role `fleet`. */
   readonly departure?: number
+  /** The lineage of a restored or recovered cluster, until one of its nodes has held the address. */
+  readonly newLineage?: string
+  /** Whether its holder was left behind by a restore or a recovery, and may still serve it in the original cluster. */
+  readonly isInherited?: boolean
 }
 
 export interface View {
@@ -38,7 +44,7 @@ export interface View {
   readonly invalid: ReadonlyArray<{ readonly id: string, readonly name: string, readonly problem: string }>
 }
 
-export function selectView ({ self, members, resources, feeds }: RoleState): View {
+export function selectView ({ self, members, resources, feeds, lineage }: RoleState): View {
   const machines = new Map(readRows(MACHINE_STATE, resources).map(({ row, definition }) =>
     [row.name, { ...definition, index: row.changedIndex }]))
   // Spares come after other nodes, and last of all come new machines, whose ports may be closed.
@@ -64,8 +70,10 @@ export function selectView ({ self, members, resources, feeds }: RoleState): Vie
       const machine = machines.get(holder?.name ?? '')
       const departure = holder?.failedIndex ?? holder?.drainedIndex ?? (machine && isLeaving(machine) && machine.index)
       const reported = allowed.map(member => candidateOf(member, facts.get(member.id)?.[address.ip]))
+      const isNew = lineage && lineage !== (row.tags[LINEAGE_TAG] ?? FIRST_LINEAGE)
       return [{
         address, row, ...departure && { departure },
+        ...isNew && { newLineage: lineage, isInherited: address.holder !== '' && holder === undefined },
         candidates: avoidOutages(reported, balancers, address.check),
         holderName: holder?.name ?? address.holder,
         isHolderPresent: address.holder === self.id

@@ -31,3 +31,20 @@ for (const [what, more, readiness, isMissing, expected] of CASES) {
     t.match(addressProblems(view, () => isMissing).map(({ type, cause }) => `${type}: ${cause}`).join('\n'), expected)
   })
 }
+
+t.test('an address waits for a person only if a restore or a recovery has left its holder behind', async t => {
+  for (const [lineage, tags, holder, waits] of [
+    ['0', {}, 'gone', false], ['2', {}, 'gone', true], ['2', { 'hivemind-lineage': '1' }, 'gone', true],
+    ['2', { 'hivemind-lineage': '2' }, 'gone', false], ['2', {}, 'a', false], ['2', {}, '', false]
+  ] as const) {
+    const definition = { ip: IP, prefix: 24, holder }
+    const view = selectView({
+      self: { id: 'a', name: 'a' }, degraded: false, lineage,
+      members: [{ id: 'a', name: 'a', addresses: [], reachable: true, publishes: [READINESS] }],
+      resources: [{ id: 'R1', kind: ADDRESSES.name, name: IP, definition, tags, parent: '', keys: [], version: 1 }],
+      feeds: [{ topic: READINESS, origin: 'a', boot: 1, seq: 1, at: 1, facts: { [IP]: READY } }]
+    })
+    const remedies = addressProblems(view, () => false).map(({ remedy }) => remedy)
+    t.equal(remedies.join().endsWith(`address move ${IP} --to a`), waits, JSON.stringify([lineage, tags, holder]))
+  }
+})

@@ -1,0 +1,49 @@
+/**
+ * Goal: a restored copy of a cluster leaves the floating address of its original alone, until somebody moves it.
+ * Method: real agents in network namespaces.
+ *
+ * Roles: floating-ip.
+ */
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import t from 'tap'
+import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { Network, networkUnavailable } from '../support/host-network.ts'
+
+const ADDRESS = '198.18.0.100'
+const skip = networkUnavailable() || unavailable('perl')
+
+t.test('a restored cluster takes a floating address only when it is moved there', { skip }, async t => {
+  const cleanup = new Cleanup()
+  t.teardown(() => cleanup.run())
+  const network = new Network(cleanup, ['a', 'copy'])
+  const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
+  cleanup.add(() => fleet.killAll())
+  const onOriginal = async (line: string) => expectOk(await fleet.run('a', line.split(' ')))
+  const onCopy = async (line: string) => expectOk(await run(
+    [...line.split(' '), '--data-dir', join(fleet.directory, 'copy')], undefined, { prefix: network.prefix('copy') }))
+  const hasAddress = (node: string): boolean => {
+    const [command = '', ...words] = [...network.prefix(node), 'ip', 'address']
+    return execFileSync(command, words).includes(`${ADDRESS}/`)
+  }
+
+  await fleet.init('a')
+  await onOriginal('role enable floating-ip')
+  await onOriginal(`address add ${ADDRESS}/24`)
+  await until('the address on the original', async () => hasAddress('a'))
+  const file = join(fleet.directory, 'backup')
+  await onOriginal(`backup save ${file}`)
+  await onCopy(`backup restore ${file} --name copy --listen ${network.address('copy')}`)
+  await onCopy('agent start')
+  try {
+    await until('the problem', async () => (await onCopy('address list -o json')).stdout.includes('its original may'))
+    await onOriginal('agent stop')
+    t.equal(hasAddress('copy'), false)
+    await onCopy(`address move ${ADDRESS} --to copy`)
+    await until('the address on the copy', async () => hasAddress('copy'))
+    t.match((await onCopy('address list -o json')).stdout, /an operator moved it/)
+  } finally {
+    await onCopy('agent stop')
+  }
+})
