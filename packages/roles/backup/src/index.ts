@@ -9,6 +9,7 @@ import { defineRole, steadyNow } from '@hivemind/role'
 import { asksOf } from './commands.ts'
 import { config } from './config.ts'
 import { Holder } from './holder.ts'
+import { backupLosses } from './losses.ts'
 import { backupMetrics, NOT_ENABLED, problemsOf } from './problems.ts'
 import { resticStore } from './store.ts'
 import { READ_KINDS, READ_TOPICS, selectView } from './view.ts'
@@ -36,6 +37,7 @@ export const role = defineRole({
   systemPackages: { restic: 'restic' },
   config,
   select: selectView,
+  losses: backupLosses,
   reconcile: async (_view, context) => await holder.advance(context),
   every: { steps: { ms: 1_000, run: async context => await holder.advance(context) } },
   release: async () => await holder.interrupt(),

@@ -3,10 +3,11 @@ import { chooseBackup, SAVED_HOST_NAMES, VOLUME_DRIVER } from '@hivemind/contrac
 import { ResticError } from '@hivemind/system/restic'
 import t from 'tap'
 import { config } from '../src/config.ts'
+import { backupLosses } from '../src/losses.ts'
 import { backupMetrics, problemsOf } from '../src/problems.ts'
 import { DAY_MS, expiredBackups, HOUR_MS, MINUTE_MS } from '../src/retention.ts'
 import { secretOf, TARGET_SECRET } from '../src/target.ts'
-import { type Backup, emptySubject } from '../src/view.ts'
+import { type Backup, emptySubject, hasData } from '../src/view.ts'
 import { IMAGE, SHOP, World } from './model.ts'
 
 async function backedUp (): Promise<World> {
@@ -256,4 +257,16 @@ t.test('a record that is dated back is the newest, but hides no other from a sea
   const all = rows.filter(({ name }) => name === real)
     .flatMap(row => [row, { ...row, name: 'late', changedIndex: 1e9, definition: { ...row.definition, at: 1 } }])
   t.strictSame([choose(undefined, all), choose('now', all)], ['late', real])
+})
+
+t.test('a shorter retention says first how many backups it deletes', async t => {
+  const { view } = await backedUp()
+  const newest = view.subjects[SHOP]?.backups.find(hasData) as Backup
+  const backups = [0, 1, 2].map(days => ({ ...newest, at: newest.at - days * DAY_MS }))
+  const subjects = { [SHOP]: { ...emptySubject(SHOP), backups } }
+  const lossesOf = (settings: object): readonly string[] =>
+    backupLosses({ type: 'settings', config: config.parse(settings) }, { ...view, subjects }, config.parse({}))
+  t.same(lossesOf({ keepMonthly: 12 }), [])
+  const shortest = { keepLast: 1, keepHourly: 0, keepDaily: 0, keepWeekly: 0, keepMonthly: 0 }
+  t.same(lossesOf(shortest), [`deletes 2 of the 3 backups of ${SHOP}`])
 })
