@@ -300,3 +300,15 @@ t.test('a restore names the newer data that it would pass over', async t => {
   t.match(lost, /^the standby of shop_data on \w has newer data, .*: hivemind volume promote shop_data$/)
   t.equal(kept, 'a keeps a disk of shop_data that may have newer data: hivemind vm disks')
 })
+
+t.test('a restore after the loss of one volume names the healthy ones that it would roll back', async t => {
+  const situation = { state: 'ready', application: 'serving', node: 'alive', copies: ['backup'] } as const
+  const { model } = await arrange(situation, ['data', 'files'])
+  const warnings = async (options = ''): Promise<readonly string[]> =>
+    (await dryRun(model, `app restore shop${options}`)).filter(line => line.includes('rolls back'))
+  t.same(await warnings(), [])
+  for (const { id, name } of model.volumes) if (name.endsWith('_data')) model.disks.delete(id)
+  await model.settle([])
+  t.same(await warnings(), ['this also rolls back volumes that are not lost: files. To keep them, add --volume data'])
+  t.same(await warnings(' --volume data'), [])
+})

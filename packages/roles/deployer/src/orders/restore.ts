@@ -140,7 +140,10 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
       one.spec.dependsOn.some(({ service, restart }) => restart && restarted.includes(service))
   )
   const unmounted = replaced.filter(volume => usersOf([volume], services).length === 0)
-  const warnings = request.undo ? [] : [...accessWarnings(selection, order), ...warningsOf(selection, volumes, now)]
+  const warnings = request.undo ? [] : [
+    ...accessWarnings(selection, order), ...healthyWarnings(order, selection, volumes),
+    ...warningsOf(selection, volumes, now)
+  ]
   const base = basePlan(order)
   const plan = await commitOrder({
     ...base, ...warnings.length > 0 && { warnings },
@@ -175,6 +178,17 @@ function accessWarnings ({ backup }: Selection, { request: { name }, application
   return [isClosed
     ? `${name} is admin-only, but operators could write the data of that backup`
     : `that backup is admin-only, but ${name} is not, so operators will be able to read its data`]
+}
+
+/** Somebody who has lost one volume may not expect the others to go back in time with it. */
+function healthyWarnings ({ request, now }: Order, { volumes }: Selection, all: AppVolumes): string[] {
+  const { volumes: named = [] } = request
+  const restored = volumes.flatMap(({ shown, backup }) => backup === undefined ? [] : shown.name)
+  const { healthy = [], lost = [] } = Object.groupBy(restored, name =>
+    all.sourcesOf([name], now)[0]?.disk.state === 'intact' ? 'healthy' : 'lost')
+  return named.length > 0 || healthy.length === 0 || lost.length === 0 ? [] : [
+    `this also rolls back volumes that are not lost: ${someOf(healthy)}. To keep them, add --volume ${lost.join()}`
+  ]
 }
 
 const warningsOf = (selection: Selection, volumes: AppVolumes, now: number): readonly string[] => [
