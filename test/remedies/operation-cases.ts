@@ -3,7 +3,7 @@ import { problemsOf } from '../../packages/roles/backup/src/problems.ts'
 import { World } from '../../packages/roles/backup/test/model.ts'
 import { backedUp, dropSnapshot } from '../../packages/roles/deployer/test/model/shop.ts'
 import {
-  dataProblems, fleetProblems, obstacleProblems, uncheckedProblems
+  dataProblems, fleetProblems, fleetUnconfirmed, hiddenProblems, obstacleProblems, stalledDrains, uncheckedProblems
 } from '../../packages/roles/fleet/src/problems.ts'
 import { channelProblems } from '../../packages/roles/notifier/src/problems.ts'
 import { packageProblems } from '../../packages/roles/package-server/src/problems.ts'
@@ -24,6 +24,16 @@ const FLEET = casesOf('fleet', [
       return fleetProblems({ ...NOTHING, pools: [{ ...pool, machines }] })
     }
   },
+  {
+    raises: ['machine-not-listed', 'drain-stalled'], input: 'good.token', options: dryRun('fleet delete'),
+    async compute (site) {
+      const name = await until('a machine', async () => /px-\w+/.exec(await site.run('fleet list'))?.[0])
+      const machine = { name, pool: 'px', provider: 'hetzner', state: 'draining', since: 0, reason: 'a refresh' }
+      const view = { machines: [machine as never], poolNames: [], nodes: [] }
+      return [...hiddenProblems([machine]), ...stalledDrains(view, NOTHING.now)]
+    }
+  },
+  { raises: ['fleet-unconfirmed'], compute: () => [fleetUnconfirmed({ lineage: '1' })] },
   {
     raises: ['machine-not-reached', 'spares-missing', 'refresh-stopped'], values: { OPTIONS: '--maximum 2' },
     compute: () => [

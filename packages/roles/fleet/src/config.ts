@@ -33,6 +33,8 @@ export const config = z.strictObject({
   mail: z.strictObject({
     from: z.email().describe('Sender.'), to: z.array(z.email()).min(1).max(16).describe('Recipients.')
   }).optional().describe('E-mail with notices about budgets. The server is in the secret fleet-smtp.'),
+  lineage: z.int().min(0).optional()
+    .describe('Lets a restored cluster create and delete machines. The problem `fleet-unconfirmed` has the value.'),
   reportSeconds: z.int().min(1).max(300).default(5).describe('Seconds between the reports of connections of a node.')
 })
 export type Config = z.output<typeof config>

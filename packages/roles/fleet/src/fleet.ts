@@ -9,14 +9,16 @@ import type { Problem } from '@hivemind/role'
 import { BudgetWatch, budgetUsesOf, type Notifier } from './budgets/budget-watch.ts'
 import { type Config, hasProvider } from './config.ts'
 import { LoadLog } from './demand/load-log.ts'
+import { recordLineage, updateMarks } from './machines/machine-records.ts'
+import { needsConfirmation } from './machines/ownership.ts'
 import { PriceList } from './machines/price-list.ts'
 import { Provisioner } from './machines/provisioner.ts'
 import { DECISION_EVENT, readDecision } from './policy/decision-log.ts'
 import { isLost, type Statistic } from './policy/load-policy.ts'
 import { followsConnections, type MachineRow, type PoolRow, type ProviderName } from './pool.ts'
 import {
-  type Condition, dataProblems, type Failure, type FleetStatus, obstacleProblems, type PoolStatus,poolProblems,
-  uncheckedProblems
+  type Condition, dataProblems, type Failure, type FleetStatus, hiddenProblems, obstacleProblems, type PoolStatus,
+  poolProblems, stalledDrains, uncheckedProblems
 } from './problems.ts'
 import { Presence, ReportLog } from './reports/connection-reports.ts'
 import { WaitLog } from './reports/wait-log.ts'
@@ -48,7 +50,7 @@ export class Fleet {
   /** Why the last turn at a provider has failed. */
   readonly #failures = new Map<ProviderName, Failure>()
 
-  constructor (environment: FleetEnvironment, { reportSeconds, budget, providers }: Config) {
+  constructor (environment: FleetEnvironment, { reportSeconds, budget, providers, lineage }: Config) {
     this.#environment = environment
     this.#reports = new ReportLog(reportSeconds * 1_000)
     this.loads = new LoadLog(environment.now)
@@ -60,7 +62,12 @@ export class Fleet {
     this.#budgetWatch = new BudgetWatch(environment)
     this.scaler = new Scaler({
       now: environment.now, budget, reports: this.#reports, waits: this.#waits,
-      pricesOf: pool => this.#providers.get(pool.provider)?.prices
+      pricesOf: pool => this.#providers.get(pool.provider)?.prices,
+      holdOf: ({ provider }, view) => {
+        if (needsConfirmation(view, { lineage })) return 'this cluster may be a copy'
+        const hidden = this.#providers.get(provider)?.provisioner.hidden.size ?? 0
+        return hidden === 0 ? '' : 'the token may belong to another project'
+      }
     })
   }
 
@@ -82,6 +89,9 @@ export class Fleet {
     this.#waits.update(view, now)
     const reports = this.#presence.addTo({ ...view, reports: this.#waits.addRequests(view, now) }, now)
     this.#reports.update({ ...view, reports }, now)
+    if (needsConfirmation(view, context.config)) return context.report('it waits for an admin: hivemind problems')
+    await recordLineage(context)
+    await updateMarks(context)
     for (const pool of view.pools.filter(followsConnections)) this.#recordConnections(pool, view, now)
     const results = await Promise.allSettled(
       [...this.#providers].map(async ([name, state]) => await this.#provision(name, state, context))
@@ -147,10 +157,14 @@ export class Fleet {
     }
   }
 
-  /** The problems of missing spares, stopped refreshes, unchecked ports, and machines that cannot be deleted. */
+  /** The problems of missing spares, stopped refreshes, unchecked ports, and machines that are hidden or stay. */
   obstacles (view: FleetView): readonly Problem[] {
     const leaving = view.machines.filter(isLeaving).map(({ name, reason: why }) => ({ name, why }))
-    return [...view.pools.flatMap(pool => this.#obstaclesOf(pool, view)), ...dataProblems(leaving, view)]
+    const hidden = view.machines.filter(one => this.isHidden(one))
+    return [
+      ...hiddenProblems(hidden), ...view.pools.flatMap(pool => this.#obstaclesOf(pool, view)),
+      ...dataProblems(leaving, view), ...stalledDrains(view, this.#environment.now())
+    ]
   }
 
   #obstaclesOf (pool: PoolRow, view: FleetView): readonly Problem[] {
@@ -191,6 +205,11 @@ export class Fleet {
       reason: state === 'draining' ? `${reason}; its node does not answer`
         : 'its node does not answer; it is kept, as people may be connected, and another one may take its place'
     }
+  }
+
+  /** Whether the present token of its provider does not show a machine. */
+  isHidden ({ name, provider }: MachineRow): boolean {
+    return this.#providers.get(provider)?.provisioner.hidden.has(name) === true
   }
 
   statistic (node: string): Statistic { return this.#reports.statistic(node, this.#environment.now()) }

@@ -8,14 +8,16 @@ import {
 import { defineRole } from '@hivemind/role'
 import { announceAsks, announceCommands } from './commands/announce.ts'
 import { fleetAsks, fleetCommands } from './commands/fleet.ts'
+import { fleetLosses } from './commands/losses.ts'
 import { poolAsks, poolCommands, refreshAsks, refreshCommands } from './commands/pool.ts'
 import { loadAsks, loadCommands, scaleAsks, scaleCommands } from './commands/scale.ts'
 import { checkConfig, config, SECRETS } from './config.ts'
 import { FleetHolder } from './holder.ts'
+import { needsConfirmation } from './machines/ownership.ts'
 import { fleetMetrics } from './metrics.ts'
 import { DECISION_EVENT } from './policy/decision-log.ts'
 import { ADMIN_FIELDS, MACHINES, POOLS, poolRowProblem, providerProblem, renameProblem } from './pool.ts'
-import { fleetProblems } from './problems.ts'
+import { fleetProblems, fleetUnconfirmed } from './problems.ts'
 import { LOAD_KIND, SPENDING_KIND, selectView } from './view.ts'
 
 const asksOf = (holder: FleetHolder) => ({
@@ -51,11 +53,13 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
   config,
   checkConfig,
   select: selectView,
+  losses: fleetLosses,
   checkResource: (row, { pools, machines }, config) => row.kind === POOLS.name
     ? renameProblem(row, pools, machines) ?? providerProblem(row, config) ?? poolRowProblem(row, pools)
     : null,
   reconcile: async (_view, context) => await holder.reconcile(context),
   problems (context) {
+    if (needsConfirmation(context.view, context.config)) return [fleetUnconfirmed(context.view)]
     const status = holder.status(context)
     return status === null ? [] : [...fleetProblems(status), ...holder.require().obstacles(context.view)]
   },

@@ -4,6 +4,7 @@ import { type Announcement, type DefinitionOf, MACHINE, POOL } from '@hivemind/c
 import type { ResourceRow } from '@hivemind/role'
 import { parseSchedule } from '@hivemind/role/cron'
 import { type Config, hasProvider } from './config.ts'
+import type { Marks } from './marks.ts'
 
 /** The providers that are shipped. The settings of the role may have further ones. */
 export const PROVIDERS: readonly string[] = [...CLOUD_NAMES, 'local']
@@ -15,7 +16,7 @@ export type Pool = DefinitionOf<typeof POOLS>
 export type MachineDefinition = DefinitionOf<typeof MACHINES>
 
 export interface PoolRow extends Pool, Pick<ResourceRow, 'id' | 'name' | 'changedIndex'> {}
-export interface MachineRow extends MachineDefinition { readonly name: string, readonly row: ResourceRow }
+export interface MachineRow extends MachineDefinition, Marks { readonly name: string, readonly row: ResourceRow }
 
 /** Fields of a pool that say what runs on its machines, and who can get into them. */
 export const ADMIN_FIELDS = ['image', 'provider', 'ports', 'sshKeys', 'firewall', 'network'] as const
@@ -133,7 +134,7 @@ export function poolRowProblem (
 export function renameProblem (
   { id, name }: Pick<ResourceRow, 'id' | 'name'>, pools: readonly PoolRow[], machines: readonly MachineRow[]
 ): string | null {
-  const oldName = pools.find(pool => pool.id === id)?.name ?? name
+  const oldName = pools.find(pool => pool.id === id)?.name ?? machines.find(one => one.poolId === id)?.pool ?? name
   if (oldName === name || !machines.some(({ pool }) => pool === oldName)) return null
   return `renaming pool ${oldName} would delete its machines; add a second pool, and then remove this one`
 }

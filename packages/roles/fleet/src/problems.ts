@@ -50,11 +50,13 @@ const BUDGET_STEPS = [
 
 export const fleetProblems = ({ pools, invalid, budgets, now }: FleetStatus): readonly Problem[] => [
   ...pools.flatMap(pool => poolProblems(pool, now)),
-  ...invalid.map(({ name, problem }): Problem => ({
+  ...invalid.map(({ name, problem, oldName }): Problem => ({
     type: 'invalid-pool', object: `pool/${name}`, severity: 'warning',
     cause: `pool ${name} is left alone: ${problem}`,
-    remedy: `Correct the pool (hivemind pool change ${name} OPTIONS), or the role: ` +
-      'hivemind role update fleet --set KEY=VALUE'
+    remedy: oldName === undefined
+      ? `Correct the pool (hivemind pool change ${name} OPTIONS), or the role: ` +
+        'hivemind role update fleet --set KEY=VALUE'
+      : `Give it its name back: hivemind resource change pool/${name} --name ${oldName}`
   })),
   ...budgets.flatMap(use => budgetProblems(use, now))
 ]
@@ -66,15 +68,53 @@ export function poolProblems (pool: PoolStatus, now: number): readonly Problem[]
   return [...causes, ...shortage(pool, obstacle), ...unreachableMachines(pool)]
 }
 
+export const fleetUnconfirmed = ({ lineage }: Pick<FleetView, 'lineage'>): Problem => ({
+  type: 'fleet-unconfirmed', object: 'role/fleet', severity: 'warning', adminOnly: true,
+  cause: 'this cluster was restored or recovered, so it creates and deletes no machine',
+  remedy: `If no other cluster uses its pools: hivemind role update fleet --set lineage=${lineage}`
+})
+
+function setTokenCommand (provider: string): string {
+  const secret = PROVIDERS.includes(provider) ? `${provider}-token` : `fleet-provider-${provider}`
+  return `hivemind secret set ${secret} --add-roles fleet`
+}
+
+/** @param hidden - machines that the present token of their provider does not show */
+export const hiddenProblems = (hidden: ReadonlyArray<Pick<MachineRow, 'name' | 'pool' | 'provider'>>): Problem[] =>
+  [...new Map(hidden.map(machine => [machine.pool, machine])).values()].map(({ name, pool, provider }) => ({
+    type: 'machine-not-listed', object: `pool/${pool}`, severity: 'warning',
+    cause: `${provider} does not list machine ${name} since the token has changed. The token may belong to another ` +
+      'project, so no pool there grows or shrinks',
+    remedy: `Set a token of the machine's project (${setTokenCommand(provider)}). If you have deleted the machine ` +
+      `there: hivemind fleet delete ${name} --force`
+  }))
+
+const STALLED_MS = 3_600_000
+
+/** Machines that somebody wants deleted or replaced, and that one idle session can keep for ever. */
+export function stalledDrains (
+  { machines, poolNames, nodes }: Pick<FleetView, 'machines' | 'poolNames' | 'nodes'>, now: number
+): readonly Problem[] {
+  const withData = new Set(nodes.filter(({ contents }) => contents !== '').map(({ name }) => name))
+  return machines
+    .filter(one => one.state === 'draining' && now - one.since >= STALLED_MS)
+    .filter(one => Number(one.drainLimitSeconds ?? 0) === 0)
+    .filter(({ name, pool, retired }) => (retired || !poolNames.includes(pool)) && !withData.has(name))
+    .map(({ name, reason }) => ({
+      type: 'drain-stalled', object: `machine/${name}`, severity: 'info',
+      cause: `machine ${name} has waited for its last connection for over an hour (${reason}), and still costs money`,
+      remedy: `Wait, or cut its connections: hivemind fleet delete ${name} --force`
+    }))
+}
+
 function refusals ({ name, provider, machines, failure }: PoolStatus): readonly Problem[] {
   const waiting = machines.filter(({ state }) => state === 'wanted')
   const message = failure?.isProviders === true ? failure.message
     : waiting.find(({ reason }) => reason.startsWith(REFUSED))?.reason.slice(REFUSED.length)
-  const secret = PROVIDERS.includes(provider) ? `${provider}-token` : `fleet-provider-${provider}`
   return message === undefined ? [] : [{
     type: 'provider-refuses', object: `pool/${name}`, severity: waiting.length > 0 ? 'critical' : 'warning',
     cause: `requests to ${provider} fail: ${message}`,
-    remedy: `Check the account at ${provider}, its token (hivemind secret set ${secret} --add-roles fleet), ` +
+    remedy: `Check the account at ${provider}, its token (${setTokenCommand(provider)}), ` +
       `and the size, region and image: hivemind pool show ${name}`
   }]
 }

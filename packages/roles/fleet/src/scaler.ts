@@ -10,6 +10,7 @@ import { type Cause, deletionStateOf, enterState } from './machines/machine-reco
 import { UNREACHED } from './machines/port-checks.ts'
 import type { PriceList } from './machines/price-list.ts'
 import { REFUSED } from './machines/provisioner.ts'
+import { poolMarks, withMarks } from './marks.ts'
 import { announcedAt, slowestStartMs } from './policy/announcements.ts'
 import { type Change, type Decision, isChange } from './policy/change.ts'
 import {
@@ -30,6 +31,8 @@ export interface ScalerOptions {
   readonly waits: WaitLog
   /** Undefined for a provider that is not in the settings. */
   readonly pricesOf: (pool: PoolRow) => PriceList | undefined
+  /** Why a pool must neither grow nor shrink although nobody has paused it; empty if it may. */
+  readonly holdOf: (pool: PoolRow, view: FleetView) => string
 }
 
 /** A decision, and what it was made from. */
@@ -64,6 +67,7 @@ export class Scaler {
       pool: pool.name, at, ...waits === undefined ? {} : { waits },
       policy: {
         ...pool, price: price ?? 0, ...announced === null ? {} : { announced }, ...choices && { choices },
+        paused: pool.paused || this.#options.holdOf(pool, view),
         outside: outsideRoom(view, node => this.#options.reports.statistic(node, at)),
         affordable: affordable(price, budgetsOf(pool, this.#options.budget), machines, ledger, at)
       },
@@ -180,7 +184,7 @@ export class Scaler {
       price: this.priceOf(pool, purpose.size) ?? 0, ...purpose,
       ...pool.refresh && { generation: pool.refresh.generation }
     }
-    await resources.create(MACHINES.name, name, { definition }, { cause })
+    await resources.create(MACHINES.name, name, { definition, tags: withMarks({}, poolMarks(pool)) }, { cause })
     log('info', `machine ${name} is wanted: ${reason}`)
     return name
   }

@@ -3,7 +3,9 @@ import {
   BOOT_REPORTS,
   type BootReport,
   CONNECTIONS,
+  FIRST_LINEAGE,
   KEPT_DISKS,
+  LINEAGE_TAG,
   PACKAGE,
   PACKAGE_NAME,
   packageUrls,
@@ -21,6 +23,7 @@ import {
   addressesOf, type Context, type FeedRow, type MemberRow, type ResourceRow, type RoleState
 } from '@hivemind/role'
 import type { Config } from './config.ts'
+import { readMarks } from './marks.ts'
 import { MACHINES, type MachineRow, POOLS, type PoolRow, poolProblem } from './pool.ts'
 import { type Ledger, ledger } from './spending.ts'
 
@@ -49,20 +52,25 @@ export interface Report {
 }
 
 /** A node of the cluster. That of a machine has its name. */
-export interface NodeRow extends Pick<MemberRow, 'id' | 'name' | 'reachable' | 'failedIndex'> {
+export interface NodeRow extends Pick<MemberRow, 'id' | 'name' | 'reachable' | 'failedIndex' | 'isStopped'> {
   /** Whether one of its roles reports connections. */
   readonly hasConnections: boolean
   /** The data of users that it holds, in words; empty for none. */
   readonly contents: string
   readonly isHypervisor?: true
+  /** How many disks of former guests its hypervisor reports. */
+  readonly keptDisks?: number | undefined
   readonly runsReplicas?: true
   /** The IP addresses that it announces. */
   readonly addresses?: readonly string[]
 }
 
-export interface InvalidPool { readonly name: string, readonly problem: string }
+export interface InvalidPool { readonly name: string, readonly problem: string, readonly oldName?: string }
 
 export interface FleetView {
+  /** The lineage of the log, and the last one in which the role was allowed to work. */
+  readonly lineage: string
+  readonly confirmedLineage: string | undefined
   /** Costs of machines that are gone. */
   readonly ledger: Ledger
   readonly pools: readonly PoolRow[]
@@ -81,7 +89,7 @@ export interface FleetView {
   readonly packageHash: string | null
   /** What machines have reported on their first boot, the latest first. */
   readonly bootReports: ReadonlyArray<BootReport & { readonly machine: string }>
-  /** Names of all pools, also of those that cannot be used. */
+  /** Names of all pools, also of those that cannot be used, and the old names of renamed ones. */
   readonly poolNames: readonly string[]
   /** Pools that cannot be used, and why. */
   readonly invalid: readonly InvalidPool[]
@@ -94,18 +102,24 @@ export const LOAD_KIND = 'hivemind-load'
 const PACKAGE_HASH = pickFields(PACKAGE, 'sha256')
 const ROUTE_CAPACITY = pickFields(ROUTE, 'capacity')
 
-export function selectView ({ members, resources, feeds }: RoleState): FleetView {
+export function selectView ({ members, resources, feeds, lineage }: RoleState): FleetView {
   const poolRows = resources.filter(({ kind }) => kind === POOLS.name)
-  const pools = poolRows.map(readPool)
+  const machines = readRows(MACHINES, resources)
+    .map(({ row, definition }) => ({ ...definition, ...readMarks(row.tags), name: row.name, row }))
+  const names = new Set(poolRows.map(({ name }) => name))
+  const oldNames = new Map(machines.filter(({ pool }) => !names.has(pool)).map(({ poolId, pool }) => [poolId, pool]))
+  const pools = poolRows.map(row => readPool(row, oldNames.get(row.id)))
   const spending = resources.find(({ kind, name }) => kind === SPENDING_KIND && name === SPENDING_NAME)
   const [connections, served] = [readFacts(CONNECTIONS, feeds), readFacts(SERVED_PACKAGE, feeds)]
   return {
+    lineage: lineage || FIRST_LINEAGE,
+    confirmedLineage: spending?.tags[LINEAGE_TAG],
     ledger: ledger.safeParse(spending?.definition).data ?? ledger.parse({}),
-    poolNames: poolRows.map(({ name }) => name),
+    poolNames: [...names, ...poolRows.flatMap(({ id }) => oldNames.get(id) ?? [])],
     pools: pools.flatMap(read => 'problem' in read ? [] : [read]),
     invalid: pools.filter(read => 'problem' in read),
-    machines: readRows(MACHINES, resources).map(({ row, definition }) => ({ ...definition, name: row.name, row })),
-    nodes: nodesIn({ members, feeds }),
+    machines,
+    nodes: nodesIn({ members, feeds }, machines),
     balancers: balancersIn({ members, feeds }),
     capacities: new Map(readRows(ROUTE_CAPACITY, resources.filter(({ definition }) => 'capacity' in definition))
       .flatMap(({ row, definition: { capacity } }) => capacity === undefined ? [] : [[row.name, capacity]])),
@@ -127,15 +141,19 @@ export function selectView ({ members, resources, feeds }: RoleState): FleetView
   }
 }
 
-function nodesIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): readonly NodeRow[] {
+function nodesIn (
+  { members, feeds }: Pick<RoleState, 'members' | 'feeds'>, machines: readonly MachineRow[]
+): readonly NodeRow[] {
+  const hadDisks = new Set(machines.filter(({ keptDisks }) => keptDisks !== undefined).map(({ name }) => name))
   const disks = readFacts(KEPT_DISKS, feeds)
   return members.map(member => {
-    const { id, name, reachable, failedIndex, publishes = [] } = member
+    const { id, name, reachable, failedIndex, isStopped, publishes = [] } = member
     const { keptDisks, runsReplicas } = disks.get(id)?.facts.node ?? {}
-    const contents = dataOn(member, keptDisks)
+    const contents = dataOn(member, keptDisks, hadDisks.has(name))
     const hasConnections = publishes.includes(CONNECTIONS.name)
     const hypervisor = publishes.includes(KEPT_DISKS.name) && {
       isHypervisor: true as const,
+      keptDisks,
       ...(runsReplicas && { runsReplicas })
     }
     const addresses = addressesOf(member)
@@ -147,13 +165,16 @@ function nodesIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): rea
       contents,
       addresses,
       ...hypervisor,
+      ...(isStopped && { isStopped }),
       ...(failedIndex && { failedIndex })
     }
   })
 }
 
-function dataOn ({ hasData, publishes = [] }: MemberRow, keptDisks: number | undefined): string {
+function dataOn ({ hasData, publishes = [] }: MemberRow, keptDisks: number | undefined, hadDisks: boolean): string {
   if (hasData === true) return 'guests, or other data of users'
+  if (hadDisks && !publishes.includes(KEPT_DISKS.name))
+    return 'disks of former guests, which only the role hypervisor can discard'
   // Deleting a machine cannot be undone, so a hypervisor that has not reported counts as one with data.
   if (keptDisks === undefined)
     return publishes.includes(KEPT_DISKS.name) ? 'a hypervisor whose disks are not known' : ''
@@ -178,7 +199,8 @@ function bootReportsIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>
     .map(([machine, report]) => ({ ...report, machine })).sort((one, other) => other.at - one.at)
 }
 
-function readPool ({ id, name, definition, changedIndex }: ResourceRow): PoolRow | InvalidPool {
+function readPool ({ id, name, definition, changedIndex }: ResourceRow, oldName?: string): PoolRow | InvalidPool {
+  if (oldName !== undefined) return { name, oldName, problem: `it was renamed, and its machines belong to ${oldName}` }
   const read = readDefinition(POOLS, definition)
   if (typeof read === 'string') return { name, problem: read }
   const problem = poolProblem(read)

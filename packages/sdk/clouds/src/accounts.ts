@@ -61,9 +61,12 @@ async function connect (
 }
 
 /** The servers and prices of an account. @throws when its setting or its token is missing */
-export const openServers = async (
+export async function openServers (
   name: CloudName, context: AccountContext, timeoutMs = SERVER_TIMEOUT_MS
-): Promise<Provider> => clouds[name].servers(await connect(name, context, timeoutMs))
+): Promise<Provider> {
+  const http = await connect(name, context, timeoutMs)
+  return { ...clouds[name].servers(http), account: http.fingerprint }
+}
 
 /** @throws when the setting or the token of the account is missing */
 export const openPower = async (name: CloudName, context: AccountContext): Promise<Power> =>

@@ -99,6 +99,8 @@ export const centsOf = (amount: number): number => Math.ceil(Number((amount * 10
 
 /** What the fleet needs from a provider of machines. */
 export interface Provider {
+  /** Changes with the token and the settings, which may then lead to another project. */
+  readonly account?: string
   /** All machines with the label of the cluster. */
   readonly list: (cluster: string) => Promise<readonly Instance[]>
   /** @throws {ProviderError} with `refused` when it has certainly not been created */

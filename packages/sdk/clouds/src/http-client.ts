@@ -2,6 +2,7 @@
  * HTTP requests to a provider. The token is only sent to the configured base URL: redirects are refused, and the links
  * to further pages that answers contain are not followed.
  */
+import { hash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import { fetchOutside } from '@hivemind/system/outside'
 import * as z from 'zod'
@@ -49,10 +50,16 @@ export interface Action { readonly id: number, readonly isRunning: boolean, read
 
 type Method = 'GET' | 'POST' | 'DELETE'
 
+/** Tells credentials apart, and is too short to reveal a random token. */
+export const fingerprintOf = (settings: unknown, token: string): string =>
+  hash('sha256', JSON.stringify([settings, token])).slice(0, 8)
+
 export class HttpClient {
   readonly #options: HttpClientOptions
 
   constructor (options: HttpClientOptions) { this.#options = options }
+
+  get fingerprint (): string { return fingerprintOf(this.#options.url, this.#options.token) }
 
   /** @throws {ProviderError} */
   async request<Schema extends z.ZodType> (

@@ -8,12 +8,14 @@ import { pathToFileURL } from 'node:url'
 import * as z from 'zod'
 import type { AccountContext } from './accounts.ts'
 import type { Provider } from './cloud.ts'
-import { ProviderError } from './http-client.ts'
+import { fingerprintOf, ProviderError } from './http-client.ts'
 
 const SECRET_PREFIX = 'fleet-provider-'
 /** The secret of a module is named with this prefix and the name of its provider. */
 export const MODULE_SECRETS = `${SECRET_PREFIX}*`
 const TIMEOUT_MS = 30_000
+/** A shorter secret may be a password, which its fingerprint would help to guess. */
+const TOKEN_LENGTH_MIN = 20
 
 export const moduleSetting = z.strictObject({
   module: z
@@ -56,7 +58,9 @@ export async function openModule (
     const [issue] = read.error.issues
     throw new ProviderError(`${what}: unexpected result: ${issue?.path.join('.')}: ${issue?.message}`)
   }
+  const token = await secret().catch(() => '') // A module need not have a secret.
   return {
+    account: fingerprintOf(settings, token.length < TOKEN_LENGTH_MIN ? '' : token),
     list: async cluster => await call('list', cluster, instances),
     create: async order => ({ ...await call('create', order, z.object({ id })), machine: order.machine }),
     delete: async id => { await call('remove', id, z.unknown()) },

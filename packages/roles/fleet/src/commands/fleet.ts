@@ -11,6 +11,7 @@ import { roomOf } from '../policy/growth.ts'
 import { isLost, machineLimitOf } from '../policy/load-policy.ts'
 import { simulate } from '../simulation/simulator.ts'
 import type { FleetView } from '../view.ts'
+import { forcedLosses } from './losses.ts'
 import { type CommandContext, type FleetAsks, findPool, poolName, simulatedPool } from './shared.ts'
 
 const listInput = z.strictObject({ pool: z.string().optional().describe('Only machines of this pool.') })
@@ -45,8 +46,8 @@ export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
   ),
   delete: defineAsk(
     deleteInput,
-    async (input, context) => await retireMachine(input, holder.environment.now(), context),
-    { needs: 'operator', dryRun: true, audit: ({ machine }) => machine }
+    async (input, context) => await retireMachine(input, holder, context),
+    { needs: 'operator', dryRun: true, announces: true, audit: ({ machine }) => machine }
   )
 })
 
@@ -143,7 +144,7 @@ async function createMachine (fleet: Fleet, name: string, context: CommandContex
 }
 
 async function retireMachine (
-  { machine: name, force }: z.output<typeof deleteInput>, now: number, context: CommandContext
+  { machine: name, force }: z.output<typeof deleteInput>, holder: FleetHolder, context: CommandContext
 ): Promise<object> {
   const machine = context.view.machines.find(machine => machine.name === name)
   if (machine === undefined) throw notFound(`there is no machine "${name}"; list them: hivemind fleet list`)
@@ -151,14 +152,19 @@ async function retireMachine (
   // Even --force deletes no data of users. Only a command that names the data may do that.
   if (force && contents !== '')
     throw new Error(`machine ${name} holds ${contents}, which would be lost; move or delete that first: hivemind node drain ${name}`)
-  if (force ? machine.forced === true : machine.retired) return { name, state: machine.state, reason: machine.reason }
+  const fleet = holder.find(context)
+  const isHidden = fleet?.isHidden(machine) === true
+  if (force ? machine.forced === true && !isHidden : machine.retired)
+    return { name, state: machine.state, reason: machine.reason }
   const ready = context.view.machines.filter(one => one.pool === machine.pool && one.state === 'ready')
   const isLast = ready.length === 1 && ready[0]?.name === name
   const state = deletionStateOf(machine)
   const change = force
     ? { state: state === 'draining' ? 'deleting' : state, reason: 'an operator deletes it now', forced: true } as const
     : { state, reason: `an operator deletes it${contents === '' ? '' : ' when it holds no data'}` }
-  await enterState(machine, { ...change, retired: true }, now, writerOf(context), null)
+  if (force) context.announce(...forcedLosses(name, fleet?.statistic(name) ?? 'unknown', isHidden))
+  const marks = force && isHidden ? { account: undefined } : {}
+  await enterState(machine, { ...change, retired: true, marks }, holder.environment.now(), writerOf(context), null)
   const notes = isLast
     ? [`pool ${machine.pool} has no other ready machine, so it takes no new clients until one has started`]
     : []

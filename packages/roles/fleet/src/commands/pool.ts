@@ -8,7 +8,6 @@ import { withNewFields } from '../compat.ts'
 import { hasProvider } from '../config.ts'
 import type { FleetEnvironment } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
-import { machineLimitOf } from '../policy/load-policy.ts'
 import { isOutdated } from '../policy/refresh.ts'
 import {
   ADMIN_FIELDS, isPaused, type MachineRow, POOLS, type Pool, type PoolRow, poolProblem, poolRowProblem, unknownProvider
@@ -16,6 +15,7 @@ import {
 import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
 import { amountText } from '../spending.ts'
 import { listMachines } from './fleet.ts'
+import { machinesOfRow, surplusOf } from './losses.ts'
 import { askPrice, checkOrder } from './order-check.ts'
 import { budgetWarnings, targetWarnings } from './pool-warnings.ts'
 import { statusInput, statusOf } from './scale.ts'
@@ -47,13 +47,15 @@ export const poolAsks = (holder: FleetHolder): FleetAsks => ({
   }),
   'pool-change': defineAsk(changeInput, async (input, context) =>
     await changePool(input, holder.environment, context), {
-    needs: 'operator', dryRun: true, audit: ({ name }) => name,
+    needs: 'operator', dryRun: true, announces: true, audit: ({ name }) => name,
     stricter: {
       needs: 'admin', about: 'with a provider, an image, ssh keys, a firewall, a network or ports',
       when: one => ADMIN_FIELDS.some(field => field in one)
     }
   }),
-  'pool-remove': defineAsk(nameInput, removePool, { needs: 'operator', dryRun: true, audit: ({ name }) => name }),
+  'pool-remove': defineAsk(nameInput, removePool, {
+    needs: 'operator', dryRun: true, announces: true, audit: ({ name }) => name
+  }),
   'pool-list': defineAsk(statusInput, ({ explain }, context) => listPools(explain, holder, context), { fromLog: true }),
   'pool-show': defineAsk(nameInput, async ({ name }, context: CommandContext) => {
     const pool = readDefinition(POOLS, (await findRow(name, context)).definition)
@@ -97,7 +99,8 @@ export const poolCommands: Readonly<Record<string, CommandInput>> = {
   },
   'pool remove': {
     about: 'Remove a pool, and drain and delete its machines.',
-    details: 'A machine is deleted when nobody is connected to it. hivemind fleet list shows it until then.',
+    details: 'A machine is deleted when nobody is connected to it, or at the --drain-limit of the pool. ' +
+      'hivemind fleet list shows it until then.',
     examples: ['hivemind pool remove px --dry-run', 'hivemind pool remove px'],
     arguments: ['name'], columns: ['name', 'machines', 'state'], notes: 'notes',
     confirm: 'remove the pool, and drain and delete its machines'
@@ -265,11 +268,10 @@ function valueText (field: Field, value: unknown): string {
 /** What follows from a change for the machines that exist, and for those that are announced. */
 function effectsOf (pool: Pool, changed: readonly Field[], all: readonly MachineRow[]): readonly string[] {
   const machines = all.filter(machine => !isLeaving(machine))
-  const limit = pool.price > 0 ? machineLimitOf(pool)
-    : machineLimitOf({ ...pool, price: Math.max(0, ...machines.map(({ price }) => price)) }, machines)
+  const surplus = surplusOf(pool, machines)
   const isOtherOrder = machines.length > 0 && ORDER_FIELDS.some(field => changed.includes(field))
   return [
-    ...machines.length > limit ? [`machines to drain and delete: ${machines.length - limit} of ${machines.length}`] : [],
+    ...surplus > 0 ? [`machines to drain and delete: ${surplus} of ${machines.length}`] : [],
     ...isOtherOrder ? ['existing machines stay as they are; replace them with hivemind pool refresh NAME'] : [],
     ...pool.announcements.filter(({ machines }) => machines > pool.maximum).map(({ name, machines }) =>
       `the announcement "${name}" gets only ${pool.maximum} of its ${machines} machines`)
@@ -278,7 +280,7 @@ function effectsOf (pool: Pool, changed: readonly Field[], all: readonly Machine
 
 async function removePool ({ name }: z.output<typeof nameInput>, context: CommandContext): Promise<object> {
   const row = await findRow(name, context)
-  const machines = machinesOf(name, context)
+  const machines = machinesOfRow(row, context.view.machines)
   await context.resources.remove(row)
   const groups = Map.groupBy(machines, ({ name, provider, state }) =>
     context.config.providers[provider] === undefined ? `are left alone, as the settings have no provider ${provider}`

@@ -1,13 +1,16 @@
-/** What the role writes about its machines: their states, and their costs when they are gone. */
+/** What the role writes about its machines: their states and marks, and their costs when they are gone. */
 
+import { isDeepStrictEqual } from 'node:util'
+import { FIRST_LINEAGE, LINEAGE_TAG } from '@hivemind/contracts'
 import type { ResourceRow, WriteOptions } from '@hivemind/role'
+import { type Marks, poolMarks, withMarks } from '../marks.ts'
 import { MACHINES, type MachineDefinition, type MachineRow, wasCreated } from '../pool.ts'
 import { countMachine, type Ledger, ledger } from '../spending.ts'
 import { type FleetContext, SPENDING_KIND, SPENDING_NAME } from '../view.ts'
 
 type StateChange = Pick<MachineDefinition, 'state' | 'reason'> &
   Partial<Pick<MachineDefinition, 'instance' | 'ordered' | 'retired' | 'forced' | 'spare' | 'price'>> &
-  Pick<MachineDefinition, 'bootKey' | 'reached' | 'weight'>
+  Pick<MachineDefinition, 'bootKey' | 'reached' | 'weight'> & { readonly marks?: Marks }
 
 export type Cause = WriteOptions['cause']
 
@@ -22,15 +25,52 @@ export async function enterState (
   since: number, { resources, log }: Pick<FleetContext, 'resources' | 'log'>,
   cause: Cause | null = change.state === 'failed' && row.definition['state'] !== 'failed' ? null : row.changedIndex
 ): Promise<ResourceRow> {
-  const { state, reason } = change
+  const { state, reason, marks = {} } = change
   const definition = MACHINES.schema.parse({ ...row.definition, ...change, since }) // The log refuses other fields.
   const written = await resources.change(
     row,
-    { definition },
+    { definition, tags: withMarks(row.tags, marks) },
     { cause: cause ?? undefined, reason: `it is ${state} (${reason})` }
   )
   log('info', `machine ${name} is ${state}: ${reason}`)
   return written
+}
+
+/** Write the marks of a machine, unless it has them. @returns the machine as it is now */
+export async function mark (machine: MachineRow, marks: Marks, { resources }: FleetContext): Promise<MachineRow> {
+  const { row } = machine
+  const tags = withMarks(row.tags, marks)
+  if (isDeepStrictEqual(tags, { ...row.tags })) return machine
+  const grounds = { cause: row.changedIndex, reason: 'its pool, its account or its disks have changed' }
+  return { ...machine, ...marks, row: await resources.change(row, { tags }, grounds) }
+}
+
+/** Keep the marks of all machines in step with their pools and nodes. */
+export async function updateMarks (context: FleetContext): Promise<void> {
+  const { pools, machines, nodes } = context.view
+  const ofPools = new Map(pools.map(pool => [pool.name, poolMarks(pool)]))
+  const disks = new Map(nodes.map(({ name, keptDisks }) => [name, keptDisks]))
+  await Promise.all(machines.map(async machine => {
+    const count = disks.get(machine.name)
+    const ofNode = count === undefined ? {} : { keptDisks: count > 0 ? 'yes' : undefined }
+    await mark(machine, { ...ofPools.get(machine.pool), ...ofNode }, context)
+  }))
+}
+
+/** Record that the role may work in this lineage, since the machines that prove it may all be lost later. */
+export async function recordLineage (context: FleetContext): Promise<void> {
+  const { view: { lineage, confirmedLineage = FIRST_LINEAGE }, resources } = context
+  if (lineage === confirmedLineage) return
+  const grounds = { reason: 'the machines belong to this cluster' }
+  const row = await ledgerRow(context, grounds)
+  await resources.change(row, { tags: { ...row.tags, [LINEAGE_TAG]: lineage } }, grounds)
+}
+
+/** The provider has seen the token of a machine, so it must end with that machine. */
+export async function revokeJoinToken ({ joinToken, row }: MachineRow, context: FleetContext): Promise<void> {
+  if (joinToken === undefined) return
+  await context.membership.revokeToken(joinToken, { cause: row.changedIndex }).catch((error: Error) =>
+    context.log('warn', `the join token of machine ${row.name} stays valid until it expires: ${error.message}`))
 }
 
 /** The state in which the deletion of a machine begins. One that nobody can use yet is deleted at once. */
@@ -73,16 +113,20 @@ export async function removeMachine (
   const present = context.view.machines.map(({ name }) => name)
   if (price > 0 && wasCreated(machine))
     await changeLedger(known => countMachine(known, machine, present, now), context, { cause: row.changedIndex })
+  await revokeJoinToken(machine, context)
   await context.resources.remove(row, grounds)
   context.log('info', `machine ${name} is gone`)
 }
+
+const ledgerRow = async ({ resources }: Pick<FleetContext, 'resources'>, grounds: WriteOptions): Promise<ResourceRow> =>
+  await resources.find(SPENDING_KIND, SPENDING_NAME) ??
+    await resources.create(SPENDING_KIND, SPENDING_NAME, { definition: ledger.parse({}) }, grounds)
 
 /** @param change - returns null for no change */
 export async function changeLedger (
   change: (known: Ledger) => Ledger | null, { resources }: Pick<FleetContext, 'resources'>, grounds: WriteOptions
 ): Promise<void> {
-  const row = await resources.find(SPENDING_KIND, SPENDING_NAME) ??
-    await resources.create(SPENDING_KIND, SPENDING_NAME, { definition: ledger.parse({}) }, grounds)
+  const row = await ledgerRow({ resources }, grounds)
   await resources.change({ id: row.id }, ({ definition }) => {
     const changed = change(ledger.parse(definition))
     return changed === null ? null : { definition: changed }

@@ -69,7 +69,7 @@ async function reach ({ machine, instance, hasWaited }: Candidate, context: Flee
   const { view, membership, self, signal } = context
   const pool = view.pools.find(({ name }) => name === machine.pool)
   const own = view.nodes.find(({ name }) => name === machine.name)?.addresses ?? []
-  const address = !pool?.network ? undefined : instance === undefined ? null : instance.address
+  const address = !(machine.network ?? pool?.network) ? undefined : instance === undefined ? null : instance.address
   if (address === null) return 'the provider lists no public address for it yet'
   const { ports, problems: [problem] } = await membership.needsOf({ pool: machine.pool })
   const isNeeded = pool?.portCheck !== 'off' || address !== undefined

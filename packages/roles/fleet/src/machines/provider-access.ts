@@ -2,7 +2,11 @@
 import { type Instance, type Provider, ProviderError } from '@hivemind/clouds'
 
 /** The machines with the label of the cluster, as they were at some time. */
-export interface Listing { readonly at: number, readonly instances: readonly Instance[] }
+export interface Listing {
+  readonly at: number
+  readonly account: Provider['account']
+  readonly instances: readonly Instance[]
+}
 
 /** How old a listing may be while machines are created or deleted. */
 const BUSY_MS = 5_000
@@ -26,11 +30,13 @@ export class ProviderAccess {
   /** @returns null while the provider takes no requests */
   async list (provider: Provider, cluster: string, isBusy: boolean): Promise<Listing | null> {
     const at = this.#now()
+    const { account } = provider
+    if (this.#listing?.account !== account) this.#listing = null
     const { least, perMachine, most } = IDLE_MS
     const idleMs = Math.min(most, Math.max(least, perMachine * (this.#listing?.instances.length ?? 0)))
     if (this.#listing !== null && at - this.#listing.at < (isBusy ? BUSY_MS : idleMs)) return this.#listing
     const instances = await this.call(async () => await provider.list(cluster))
-    this.#listing = instances === null ? null : { at, instances }
+    this.#listing = instances === null ? null : { at, account, instances }
     return this.#listing
   }
 

@@ -15,7 +15,8 @@ import { serviceProblem } from '../reports/service-load.ts'
 import type { FleetContext, FleetView, NodeRow } from '../view.ts'
 import { FirstBoot, newBootKey, withChecks, withReport } from './first-boot.ts'
 import { nextStep, type Observation, type OrderError } from './machine-lifecycle.ts'
-import { enterState, removeMachine, removeNode, unreadyRoles } from './machine-records.ts'
+import { enterState, mark, removeMachine, removeNode, revokeJoinToken, unreadyRoles } from './machine-records.ts'
+import { hiddenMachines } from './ownership.ts'
 import type { PriceList } from './price-list.ts'
 import { type Listing, ProviderAccess } from './provider-access.ts'
 import { StartBackoff } from './start-backoff.ts'
@@ -25,7 +26,7 @@ import { userDataOf } from './user-data.ts'
 const NEEDS_LISTING: ReadonlySet<MachineState> = new Set(['requested', 'failed', 'deleting'])
 /** States of machines that exist, and were not ready yet. */
 const STARTING: ReadonlySet<MachineState> = new Set(['booting', 'joined'])
-/** The drain time of machines whose pool was removed. */
+/** The drain time of machines whose pool was removed before they had marks. */
 const DRAIN_SECONDS = 15
 /** The prefix of a machine's `reason` after the provider has refused its order. */
 export const REFUSED = 'refused: '
@@ -44,6 +45,7 @@ export class Provisioner {
   readonly #orderErrors = new Map<string, OrderError>()
   readonly #prices: PriceList
   readonly #firstBoot: FirstBoot
+  #hidden: ReadonlySet<string> = new Set()
 
   constructor (now: () => number, reports: ReportLog, prices: PriceList) {
     this.#prices = prices
@@ -55,6 +57,9 @@ export class Provisioner {
 
   /** Why the provider takes no requests for now; null if it does. */
   get refusal (): string | null { return this.#access.refusal }
+
+  /** The machines that the token does not show. While there are any, an order might go to the wrong project. */
+  get hidden (): ReadonlySet<string> { return this.#hidden }
 
   startFailureOf (pool: PoolRow): string | null { return this.#startFailures.get(backoffKeyOf(pool)) ?? null }
 
@@ -73,8 +78,12 @@ export class Provisioner {
     })
     if (listing === null) return
     context.progress()
-    const steps = machines.map(async machine =>
-      await this.#advanceOne(machine, listing, provider, context).finally(context.progress))
+    this.#hidden = hiddenMachines(machines, listing)
+    const steps = machines.map(async before => {
+      const isVisible = before.state !== 'wanted' && !this.#hidden.has(before.name)
+      const machine = isVisible ? await mark(before, { account: listing.account }, context) : before
+      await this.#advanceOne(machine, listing, provider, context).finally(context.progress)
+    })
     const failed = (await Promise.allSettled(steps)).find(({ status }) => status === 'rejected')
     if (failed?.status === 'rejected') throw failed.reason
   }
@@ -104,6 +113,7 @@ export class Provisioner {
       case 'request': return await this.#request(machine, provider, context)
       case 'delete':
         if (!await this.#dataGuard.allows(machine.name, context, now)) return
+        await revokeJoinToken(machine, context)
         // The provider cannot tell a former holder of the role from the present one, so the lease is checked first.
         await context.confirm()
         if (await this.#access.delete(provider, step.instance))
@@ -128,17 +138,18 @@ export class Provisioner {
     return true
   }
 
-  #observe ({ name, since, pool, retired }: MachineRow, { at, instances }: Listing, view: FleetView): Observation {
+  #observe (machine: MachineRow, { at, instances }: Listing, view: FleetView): Observation {
+    const { name, since, pool, retired, drainSeconds = DRAIN_SECONDS, drainLimitSeconds = 0 } = machine
     const instance = instances.find(({ machine }) => machine === name)?.id
     const node = view.nodes.find(node => node.name === name)
     const settings = view.pools.find(({ name }) => name === pool)
     return {
       // A list from before the present state does not show that a machine is absent.
-      instance: instance ?? (at > since ? null : undefined),
+      instance: instance ?? (at > since && !this.#hidden.has(name) ? null : undefined),
       node: node === undefined ? null : node.reachable ? 'reachable' : 'unreachable',
       report: this.#reports.current(name, this.#now()),
-      drainMs: 1_000 * (settings?.drainSeconds ?? DRAIN_SECONDS),
-      drainLimitMs: 1_000 * (settings?.drainLimitSeconds ?? 0),
+      drainMs: 1_000 * Number(drainSeconds),
+      drainLimitMs: 1_000 * Number(drainLimitSeconds),
       bootMs: bootMsOf(settings),
       orderError: this.#orderErrors.get(name),
       holdsData: node !== undefined && node.contents !== '',
@@ -179,17 +190,19 @@ export class Provisioner {
       context.log('info', `machine ${machine.name} is not ordered, as the price of pool ${pool.name} has risen`)
       return await removeMachine(machine, this.#now(), context, { reason: 'its price has risen before it was ordered' })
     }
-    const offer = this.#access.isPaused ? null
+    const offer = this.#access.isPaused || this.#hidden.size > 0 ? null
       : this.#backoff.begin(backoffKeyOf(pool), this.#offersOf(pool, machine, context), 2 * bootMsOf(pool), this.#now())
     if (offer === null) return
     const bootKey = newBootKey()
-    const userData = await userDataOf(machine, context, bootKey)
+    await revokeJoinToken(machine, context) // That of an order which was refused.
+    const { userData, joinToken } = await userDataOf(machine, context, bootKey)
+    const marks = { account: provider.account, joinToken, network: pool.network ? 'private' : undefined }
     const asked = { state: 'requested', reason: 'the provider is asked for it', ordered: this.#now() } as const
     const price = this.#prices.find(pool, offer) ?? machine.price
     const weight = weightsOf(pool).get(offer.size) ?? 1
     const sized = weight === (machine.weight ?? 1) ? {} : { weight }
     const row = await withChecks(bootKey, async checks =>
-      await enterState(machine, { ...asked, ...checks, ...sized, price }, this.#now(), context))
+      await enterState(machine, { ...asked, ...checks, ...sized, price, marks }, this.#now(), context))
     await context.confirm()
     const { name, price: highest } = machine
     const order = {

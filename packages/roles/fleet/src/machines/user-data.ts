@@ -41,14 +41,14 @@ export const fillIn = (template: string, values: Readonly<Record<string, string>
   })
 
 /**
- * The user data of a machine. If the role crashes before it has ordered the machine, nothing is left but a token that
- * expires.
+ * The user data of a machine, and the ID of its join token. If the role crashes before it has ordered the machine,
+ * nothing is left but a token that expires.
  *
  * @param bootKey - with which it reports on its first boot
  */
 export async function userDataOf (
   { name, pool, provider, row: { changedIndex: cause } }: MachineRow, context: FleetContext, bootKey: string
-): Promise<string> {
+): Promise<{ readonly userData: string, readonly joinToken?: string | undefined }> {
   const { cluster, config, membership, view } = context
   const template = provider === 'local' ? LOCAL_USER_DATA : await readTemplate(context)
   const sha256 = config.package?.sha256 ?? view.packageHash
@@ -65,13 +65,14 @@ export async function userDataOf (
     .../\{\{(ports|rolepackages)\}\}/.test(template) ? await needsOf(pool, settings, context) : {},
     ...sha256 === null ? {} : { package: urls.join(' '), sha256 }
   }
-  if (!/\{\{(token|peers|privatepeer)\}\}/.test(template)) return fillIn(template, values)
+  if (!/\{\{(token|peers|privatepeer)\}\}/.test(template)) return { userData: fillIn(template, values) }
   // The token expires with the boot time, after which a machine that has not joined is deleted anyway.
-  const { token, peers } = await membership.createToken({ ttlMs: bootMsOf(settings), tags: { pool }, cause })
+  const { id, token, peers } = await membership.createToken({ ttlMs: bootMsOf(settings), tags: { pool }, cause })
   const privatepeer = settings?.network
     ? peers.map(peer => parseHostPort(peer).host).find(host => PRIVATE.test(host))
     : ''
-  return fillIn(template, { ...values, token, peers: peers.join(' '), privatepeer: privatepeer ?? '' })
+  const userData = fillIn(template, { ...values, token, peers: peers.join(' '), privatepeer: privatepeer ?? '' })
+  return { userData, joinToken: id }
 }
 
 /** The values of the placeholders for the ports and Debian packages that the roles of a new machine need. */

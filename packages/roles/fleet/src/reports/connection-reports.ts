@@ -17,6 +17,8 @@ interface Arrival { readonly report: Report, readonly at: number, readonly isFir
 const MISSED_MAX = 3
 /** If this node was itself paused for so long, it cannot know who was silent, and counts the silence from zero. */
 const PAUSE_MS = 60_000
+/** An agent that has stopped in order has this long to report again, so that a restart or a reboot buys no machine. */
+const RESTART_MS = 180_000
 
 export class ReportLog {
   readonly #periodMs: number
@@ -25,6 +27,8 @@ export class ReportLog {
   #startedAt: number | null = null
   /** When each node of the cluster was last reachable with any report, or seen first. */
   #heardAt: ReadonlyMap<string, number> = new Map()
+  /** When each agent was first seen stopped, until it reports again. */
+  #stoppedAt: ReadonlyMap<string, number> = new Map()
   #updatedAt = 0
 
   constructor (periodMs: number) { this.#periodMs = periodMs }
@@ -41,6 +45,9 @@ export class ReportLog {
     const before = now - this.#updatedAt > PAUSE_MS + this.#periodMs ? null : this.#heardAt
     this.#heardAt = new Map(nodes.map(({ name, reachable }) =>
       [name, reachable && present.has(name) ? now : before?.get(name) ?? now]))
+    this.#stoppedAt = new Map(nodes
+      .filter(({ name, isStopped }) => isStopped || (this.#stoppedAt.has(name) && this.current(name, now) === null))
+      .map(({ name }) => [name, this.#stoppedAt.get(name) ?? now]))
     this.#updatedAt = now
   }
 
@@ -66,7 +73,8 @@ export class ReportLog {
 
   statistic (node: string, now: number): Statistic {
     const last = this.#arrivals.get(node)?.at ?? this.#startedAt ?? now
-    return this.current(node, now) ?? (now - last > MISSED_MAX * this.#periodMs ? 'silent' : 'unknown')
+    const mayRestart = now < (this.#stoppedAt.get(node) ?? -Infinity) + RESTART_MS
+    return this.current(node, now) ?? (now - last > MISSED_MAX * this.#periodMs && !mayRestart ? 'silent' : 'unknown')
   }
 }
 

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import t from 'tap'
 import { FirstBoot } from '../../src/machines/first-boot.ts'
+import { PortChecks } from '../../src/machines/port-checks.ts'
 import { decide } from '../../src/policy/load-policy.ts'
 import type { MachineDefinition, MachineRow } from '../../src/pool.ts'
 import { uncheckedProblems } from '../../src/problems.ts'
@@ -76,4 +77,14 @@ t.test('an unreached machine adds no capacity, and subtracts none when it is ove
   t.match(decisionOf('its node has joined', 1_000), '"17 free connections')
   t.match(decisionOf('not reached: why', 1_000), '"7 free connections"')
   t.match(decisionOf('not reached: why', 1_000_000), '"7 free connections"')
+})
+
+t.test('a machine that was ordered in a private network gets its public address, whatever its pool says', async t => {
+  const context = {
+    view: { pools: [{ name: 'px', network: '' }], nodes: NODES },
+    membership: { needsOf: async () => ({ ports: [], problems: [] }) }
+  } as unknown as FleetContext
+  const instance = { id: '7', machine: 'px-1', address: '127.0.0.2' }
+  const candidate = { machine: { ...MACHINE, network: 'private' }, instance, hasWaited: false }
+  t.same(await new PortChecks().check(candidate, context), { publicAddress: '127.0.0.2', publicPorts: [] })
 })

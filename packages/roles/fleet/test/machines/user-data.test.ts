@@ -42,7 +42,7 @@ const machineOf = (provider: MachineRow['provider'] = 'hetzner') =>
   ({ name: 'px-1', pool: 'px', provider, row: { changedIndex: 7 } }) as unknown as MachineRow
 
 const scriptOf = async (machine: MachineRow, context: FleetContext): Promise<string> =>
-  await userDataOf(machine, context, 'the-key')
+  (await userDataOf(machine, context, 'the-key')).userData
 
 t.test('the default script is valid, installs the package and joins', async t => {
   const { context, created } = contextOf(null)

@@ -35,7 +35,7 @@ t.test('machines follow the load up to the budget, and each decision can be repl
 
 t.test('a pool that makes no sense is refused, also if it leaves out fields with defaults', async t => {
   const { role } = makeFleet()
-  const view = { pools: [{ name: 'web', service: 'shop' }] }
+  const view = { machines: [], pools: [{ name: 'web', service: 'shop' }] }
   const check = (definition: object): unknown => role.checkResource?.({
     ...pool, name: 'other',
     definition: { provider: 'local', region: 'r', size: 's', image: 'i', maximum: 2, minimum: 1, ...definition }
