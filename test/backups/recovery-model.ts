@@ -191,6 +191,7 @@ export class RecoveryModel extends PlacedModel {
     return {
       get view () { return viewOf() },
       dryRun, propose, resources, caller: { isAdmin: true, author: 'test' }, signal: new AbortController().signal,
+      announce () {},
       refresh: async () => {}, proposeAll: async (facts: RoleFact[]) => await Promise.all(facts.map(propose))
     } as never
   }
