@@ -31,7 +31,8 @@ export const hivemindBackup: ShippedRole = {
     {"name":"warnings","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"snapshot-upload","reads":false,"permission":{"needs":"operator","scoped":{"grant":"restores"}}},
     {"name":"app-files","reads":false,"permission":{"needs":"admin","scoped":{"grant":"exec"}}},
-    {"name":"app-backup","reads":false,"permission":{"needs":"operator"}}
+    {"name":"app-backup","reads":false,"permission":{"needs":"operator"}},
+    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [],
