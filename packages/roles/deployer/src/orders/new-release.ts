@@ -213,7 +213,7 @@ const draftRefusals = (
       : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`),
   ...networkShareRefusals(app, draft.services, shadow !== undefined, new Snapshot(view), caller),
   ...imageVolumeRefusals(draft),
-  ...sharedDatabaseRefusals(draft, inventory),
+  ...sharedDatabaseRefusals(draft, presentServices(inventory.applications.get(app)), inventory),
   ...scheduleRefusals(draft.schedules, view),
   ...jobRefusals(draft.services, view),
   ...usersRefusals(draft.services, view),

@@ -7,6 +7,7 @@ import { posix } from 'node:path'
 import { mountPathsOf, type ServiceSpec, serviceDraft, volumeNameAt } from '@hivemind/contracts'
 import { isLegacySpec } from '../compat.ts'
 import type { NamedSpec } from '../state/applications.ts'
+import type { ScaledService } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import { sha256 } from '../state/names.ts'
 import { listOf } from '../state/snapshot.ts'
@@ -64,13 +65,18 @@ export const imageVolumeRefusals = ({ services }: Draft): string[] => services.f
  * Two servers on the same files destroy a database. What runs that way already is left alone, and so is a client with
  * the image of a database, whose volume is at another path.
  */
-export function sharedDatabaseRefusals ({ services }: Draft, { images }: Inventory): string[] {
+export function sharedDatabaseRefusals (
+  { services }: Draft, present: readonly ScaledService[], { images }: Inventory
+): string[] {
   const several = services.filter(({ change: { action, replicas } }) => action !== 'keep' && replicas > 1)
   return several.flatMap(({ name, spec }) => {
+    const shared = present.filter(one => one.name === name && one.replicas > 1)
+      .flatMap(one => one.spec.volumes).filter(({ readOnly }) => !readOnly)
+    const added = spec.volumes.filter(one => !shared.some(old => old.name === one.name && old.path === one.path))
     const declared = isDataImage(spec) ? listOf<string>(images.get(spec.image)?.definition['volumes']) : []
     const hasData = (path: string): boolean =>
       DATA_FOLDER.test(path) || declared.some(one => `${one}/`.startsWith(`${path}/`))
-    const volume = spec.volumes.find(one => !one.readOnly && !one.concurrent && !one.ofImage && hasData(one.path))
+    const volume = added.find(one => !one.readOnly && !one.concurrent && !one.ofImage && hasData(one.path))
     return volume === undefined ? [] : `service ${name}: its replicas would all write to the database in the volume ` +
       `${volume.name}, and destroy it. Give each server a service and a volume of its own. If these replicas can ` +
       'share the files, give the volume "x-hivemind: { concurrent: true }"'

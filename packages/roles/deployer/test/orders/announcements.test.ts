@@ -79,6 +79,18 @@ t.test('several replicas on the files of one database are refused', async t => {
     t.same(await refusalsOf(volume), [])
 })
 
+t.test('replicas that share the files of a database already can be restarted and updated', async t => {
+  const shared = { imageSource: 'redis', replicas: 2, volumes: [{ name: 'data', path: '/data' }] }
+  const deployer = await deployed({ shared, db })
+  // The path counts as a database only from here on, as after an upgrade.
+  for (const row of deployer.rows('image')) deployer.put('image', row.name, { ...row.definition, volumes: ['/data'] })
+  const refusalsOf = async (changed: Services) => (await deployer.plan({ shared, db, ...changed })).refusals
+  t.same(await refusalsOf({ shared: { ...shared, environment: { A: '1' } } }), [])
+  t.match(await refusalsOf({ other: shared }), [/^service other: its replicas would all write/])
+  t.match(await refusalsOf({ db: { ...db, replicas: 2 } }), [/^service db: its replicas would all write/])
+  t.ok((await deployer.order('restart')).changed)
+})
+
 t.test('a project that only shares the name of its folder is told what it replaces', async t => {
   const cases = [['cd', true, 1], ['cb', true, 0], ['a', true, 0], ['cd', false, 0]] as const
   const from = (places: string, isNamedByFolder = true) =>
