@@ -4,7 +4,8 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type Access, accessIn, isRestricted, OPEN_ACCESS, PRIVATE_NETWORKS, ROUTE, routeEntryOf, routeName
+  type Access, APPLICATION_USERS_PREFIX, accessIn, isRestricted, OPEN_ACCESS, PRIVATE_NETWORKS, ROUTE, routeEntryOf,
+  routeName
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { supportsRouteAccess } from '../compat.ts'
@@ -44,13 +45,22 @@ export function planRecord (route: ResourceRow, rollout: RolloutState): Operatio
   return change(record, { definition }, reason, route.changedIndex)
 }
 
-/** The application with the most unused records loses its oldest first, so that it cannot push out those of others. */
+function hasOnlyFiledUsers ({ definition }: ResourceRow): boolean {
+  const access = accessIn(definition)
+  return access.auth.startsWith(APPLICATION_USERS_PREFIX) && !isRestricted({ ...access, auth: '' })
+}
+
+/**
+ * Records that have only the users of a file go first, because a deployer token can leave any number of them. Then the
+ * application with the most unused records loses its oldest, so that it cannot push out those of others.
+ */
 export function surplusRecords ({ rows }: Pick<Inventory, 'rows'>): ResourceRow[] {
   if (rows(ACCESS_RECORD.name).length <= UNUSED_RECORDS_MAX) return []
   const used = new Set(rows(ROUTE.name).map(recordNameOf))
   const unused = rows(ACCESS_RECORD.name).filter(({ name }) => !used.has(name))
     .sort((one, other) => (other.changedIndex ?? 0) - (one.changedIndex ?? 0))
   return [...Map.groupBy(unused, ({ definition }) => definition['app']).values()]
-    .flatMap(own => own.map((row, age) => ({ row, age }))).sort((one, other) => one.age - other.age)
+    .flatMap(own => own.map((row, age) => ({ row, age, rank: Number(hasOnlyFiledUsers(row)) })))
+    .sort((one, other) => one.rank - other.rank || one.age - other.age)
     .slice(UNUSED_RECORDS_MAX).map(({ row }) => row)
 }

@@ -73,7 +73,9 @@ export class ReleaseAccess {
   inheritance (service: string, ingress: Ingress): Inheritance {
     const isKnown = this.#former.has(ingress.key) && supportsRouteAccess(this.#snapshot.view)
     const inherited = isKnown ? { access: OPEN_ACCESS } : this.#fromOthers(service, ingress)
-    const access = withInherited(accessFields(this.#recorded(ingress)), inherited.access)
+    const recorded = this.#recorded(ingress)
+    const yields = inherited.access.auth !== '' && this.#isForeign(recorded.auth)
+    const access = withInherited(accessFields(yields ? { ...recorded, auth: '' } : recorded), inherited.access)
     // The balancers refuse a route that has both a list of networks and directives about addresses.
     const hasFiledList = ingress.settings?.allow !== undefined || (!ingress.isPublic && access.allow.length === 0)
     return { ...inherited, access: hasFiledList ? { ...access, directives: [] } : access }
@@ -81,19 +83,24 @@ export class ReleaseAccess {
 
   #isOwn (secret: string): boolean { return secret.startsWith(usersPrefix(this.#app)) }
 
+  /** Whoever deploys another application chooses its users, so they only guard a route that has no other password. */
+  #isForeign (secret: string): boolean { return secret.startsWith(APPLICATION_USERS_PREFIX) && !this.#isOwn(secret) }
+
   /**
-   * A file replaces only its own password. That arrives before any new replica gets requests. It leaves only when an
-   * applied file that has dropped it takes over the route, so a rollback keeps it.
+   * A file replaces no password of a command. Its own arrives before any new replica gets requests, and leaves only
+   * when an applied file that has dropped it takes over the route, so a rollback keeps it.
    *
    * @param ingress - of the revision that has the route now
    */
   #passwordOf ({ key, auth }: Ingress, present: string): string {
+    const filed = auth || this.#next.get(key)?.auth
+    if (this.#isForeign(present)) return filed || present
     if (present !== '' && !this.#isOwn(present)) return present
     const before = this.#former.get(key)
     const isDropped = before === undefined
       ? auth === ''
       : this.#succession.origin === 'apply' && (auth === '' ? before.auth !== '' : before.auth === present)
-    return auth || this.#next.get(key)?.auth || (isDropped ? '' : present)
+    return filed || (isDropped ? '' : present)
   }
 
   /** The users of a file may have ended with their application, and they yield to those of the route's new file. */

@@ -104,6 +104,25 @@ t.test('a path below somebody else\'s route gets its rules, whatever the file sa
   t.equal(routeOf(model, 'a.test_y')?.['auth'], RULES.auth)
 })
 
+t.test('the users of another application never take the place of those that a file names', async t => {
+  const [model, foreign] = [new Model(), usersSecretName('blog', 'staff')]
+  model.log.create('route', 'a.test', { host: 'a.test', to: ['service:x'], auth: foreign })
+  const passwords = () => ['a.test_x', 'a.test_y'].map(name => routeOf(model, name)?.['auth'])
+  await apply(t, model, site(at('a.test/x', { auth: 'staff' }), at('a.test/y', { auth: '' })))
+  t.strictSame(passwords(), [STAFF, foreign])
+  await apply(t, model, site(at('a.test/x', { auth: 'staff' }), at('a.test/y', { auth: 'staff' })))
+  t.strictSame(passwords(), [STAFF, STAFF])
+})
+
+t.test('the users that another application has left at a path yield to the password above it', async t => {
+  const model = await restricted()
+  new ModelClient(model.log, 'blog').apply(site(at('b.test', { auth: 'staff' })))
+  model.log.create('hivemind-route-access', 'a.test_x',
+    { app: 'blog', auth: usersSecretName('blog', 'staff'), allow: [], directives: [] })
+  await apply(t, model, site(at('a.test'), at('a.test/x')))
+  t.has(routeOf(model, 'a.test_x'), RULES)
+})
+
 t.test('a site with auth is never public, also not at the path of another service', async t => {
   const model = new Model()
   const passwords = writtenPasswords(model)
@@ -137,5 +156,13 @@ t.test('an application with too many unused records loses its own oldest', async
   const { log } = new Model()
   for (let index = 0; index <= UNUSED_RECORDS_MAX; index++)
     log.create('hivemind-route-access', `r${index}`, { app: index === 0 ? 'shop' : 'blog' })
+  t.strictSame(surplusRecords({ rows: kind => log.ofKind(kind) }).map(({ name }) => name), ['r1'])
+})
+
+t.test('the users of many removed applications push out no rules of a command', async t => {
+  const { log } = new Model()
+  for (const name of ['a', 'b']) log.create('hivemind-route-access', name, { app: 'shop', ...RULES })
+  for (let index = 1; index < UNUSED_RECORDS_MAX; index++)
+    log.create('hivemind-route-access', `r${index}`, { app: `pr-${index}`, auth: usersSecretName(`pr-${index}`, 'x') })
   t.strictSame(surplusRecords({ rows: kind => log.ofKind(kind) }).map(({ name }) => name), ['r1'])
 })
