@@ -1,4 +1,5 @@
 /** Unpacks packages of Debian whose installation would start services. Runs apt-get, and writes to the cache. */
+import { hash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runSync } from '@hivemind/system'
@@ -7,7 +8,7 @@ export const CACHE = join(import.meta.dirname, '../../node_modules/.cache/docker
 
 /** @param release - its code name, which need not be that of this machine @returns the folder with their files */
 export function unpackPackages (release: string, packages: readonly string[]): string {
-  const root = join(CACHE, [release, ...packages].join('+'))
+  const root = join(CACHE, [release, packages[0], hash('sha256', packages.join()).slice(0, 12)].join('+'))
   if (existsSync(root)) return root
   mkdirSync(CACHE, { recursive: true })
   const cwd = mkdtempSync(join(CACHE, 'download-'))
