@@ -169,7 +169,8 @@ export class AddressKeeper {
     const ready = this.#readyFor(entry, context)
     const isWatcher = isHolderPresent && ready.filter(id => id !== address.holder).slice(0, WATCHERS).includes(self)
     const unheldMs = now - (state.unheldSinceMs ?? now)
-    const problem = this.#readiness.of(address.ip)?.problem ?? ''
+    const problem = this.#readiness.of(address.ip)?.problem ||
+      (entry.candidates.find(({ id }) => id === self)?.problem ?? '')
     if (state.holder?.id !== address.holder) state.holder = { id: address.holder, sinceMs: now }
     // Count the silence only since the node became the holder. Before that, it had no lease to confirm.
     const silentMs = isWatcher
