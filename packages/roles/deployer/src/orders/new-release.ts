@@ -9,8 +9,6 @@ import {
   exposuresOf, type Plan, type ProjectIdentity, type Safeguards, type ServiceChange, type ShadowOrder
 } from '@hivemind/contracts'
 import type { RoleFact } from '@hivemind/role'
-import { forecastAccess, withRoutesIn } from '../access/forecast.ts'
-import { usersRefusals } from '../access/user-secrets.ts'
 import { inBatches, writeAll } from '../batches.ts'
 import { snapshotNotes, supportsSharedDisks, withAppArmor } from '../compat.ts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
@@ -20,6 +18,7 @@ import {
   sizeRefusals
 } from '../releases/checks.ts'
 import { clashesOf } from '../releases/clashes.ts'
+import { forecastAccess, withRoutesIn } from '../releases/consequences/access.ts'
 import { releaseInterruptions } from '../releases/consequences/interruptions.ts'
 import { lostFiles } from '../releases/consequences/lost-files.ts'
 import { networkLosses } from '../releases/consequences/new-networks.ts'
@@ -57,6 +56,7 @@ import { fillVariables, type ReleaseVariables, type VariablesRequest } from '../
 import { changeApp, commitOrder, conflictMessage, type OrderContext, REFUSALS_MAX, stateRefusals } from './order.ts'
 import { type Preview, previewNotes } from './previews.ts'
 import { readPrivateParts, SecretNames } from './private-parts.ts'
+import { usersRefusals } from './user-secrets.ts'
 
 /** How a release is tried. */
 export interface Terms { readonly canaryPercent?: number | undefined, readonly shadow?: ShadowOrder | undefined }

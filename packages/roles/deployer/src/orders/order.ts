@@ -4,9 +4,9 @@
  */
 import { type Plan, ROUTE } from '@hivemind/contracts'
 import type { AskContext, RoleState, WriteOptions } from '@hivemind/role'
-import { presentExposures } from '../access/forecast.ts'
 import { APP, type App } from '../kinds.ts'
 import { someOf } from '../lists.ts'
+import { presentExposures } from '../releases/consequences/access.ts'
 import { type Application, servicesOf } from '../state/applications.ts'
 import { scopeTags } from '../state/disk-groups.ts'
 import { currentRelease } from '../state/history.ts'

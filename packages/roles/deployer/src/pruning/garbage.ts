@@ -4,13 +4,13 @@
  * Built and pulled images are named `app-APPLICATION.HASH`. They are removed with the last release that uses them, or
  * after an hour if none does.
  */
-import { appOfImage } from '@hivemind/contracts'
+import { appOfImage, ROUTE } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { surplusRecords } from '../access/records.ts'
-import { revisionsWithUsers } from '../access/user-secrets.ts'
 import { KINDS, RELEASE, REVISION, type Revision, releaseName, revisionName, VARIABLE_SET } from '../kinds.ts'
+import { surplusRecords } from '../rollout/resources/access-records.ts'
 import { type Application, readRow, servicesOf } from '../state/applications.ts'
 import { HISTORY_BUDGET, type Inventory, secretsOf, Usage } from '../state/inventory.ts'
+import { usersSecretsOf } from '../state/names.ts'
 import { obsoleteSets, setsIn, setsOf } from '../state/variable-sets.ts'
 
 export interface Garbage {
@@ -44,6 +44,14 @@ export function garbageOf (inventory: Inventory): Garbage {
       return app !== undefined && !unreadable.has(app) && !used.has(name) && !guestImages.has(name)
     })
   }
+}
+
+/** A secret is pruned with the last revision that names it. So one such revision stays while a route has the secret. */
+function revisionsWithUsers ({ rows, applications }: Inventory): string[] {
+  const newest = new Map<unknown, string>([...applications.values()].flatMap(({ revisions }) => [...revisions])
+    .sort(([, one], [, other]) => one.number - other.number)
+    .flatMap(([name, { app, spec }]) => usersSecretsOf(app, spec).map(secret => [secret, name] as const)))
+  return rows(ROUTE.name).flatMap(({ definition }) => newest.get(definition['auth']) ?? [])
 }
 
 /** The names of the releases and revisions that stay. Over the budget, each application loses its oldest first. */

@@ -1,8 +1,8 @@
 /** Goal: no write of a rollout opens a restricted route, and the plan has said who gets in. */
 import { accessIn, audienceOf, PRIVATE_NETWORKS, parseMatch, serviceSpec } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
-import { forecastAccess, presentExposures } from '../../src/access/forecast.ts'
-import { surplusRecords, UNUSED_RECORDS_MAX } from '../../src/access/records.ts'
+import { forecastAccess, presentExposures } from '../../src/releases/consequences/access.ts'
+import { surplusRecords, UNUSED_RECORDS_MAX } from '../../src/rollout/resources/access-records.ts'
 import { usersSecretName } from '../../src/state/names.ts'
 import { type Drafts, ModelClient } from '../model/client.ts'
 import { Model } from '../model/model.ts'

@@ -1,8 +1,8 @@
 /** Keeps the access rules that a command does not name, and tells what a write of a route opens. Pure. */
 import {
-  type Access, APPLICATION_TAG, accessFields, accessIn, audienceOf, isAccessRule, isAddressRule, isRestricted, isStream,
-  lostRules, matchText, OPEN_ACCESS, openingsOf, openSiblingLine, ROUTE, type RouteEntry, RouteTable, routeEntryOf,
-  withInherited
+  type Access, APPLICATION_TAG, accessFields, accessIn, audienceOf, inheritanceIn, isAccessRule, isAddressRule,
+  isRestricted, isStream, lostRules, matchText, OPEN_ACCESS, openingsOf, openSiblingLine, ROUTE, type RouteEntry,
+  routeEntryOf, routeTableOf, servingRoute, withInherited
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { Route } from './route.ts'
@@ -15,7 +15,7 @@ export const entryOf = (route: Route): RouteEntry =>
 const directivesIn = ({ directives }: Definition): readonly string[] => Array.isArray(directives) ? directives : []
 
 const inheritanceOf = (entry: RouteEntry, others: readonly RouteEntry[]) =>
-  new RouteTable(others).inheritance(entry, others.filter(({ target }) => target === entry.target))
+  inheritanceIn(routeTableOf(others), entry, others.filter(({ target }) => target === entry.target))
 
 /** The fields of `route add` with the rules that they inherit, and a note if there are any. */
 export function withInheritedAccess (
@@ -48,9 +48,9 @@ export function withKeptRules (fields: Definition, before: Definition): Definiti
 export function laxerRouteNotes (before: Definition, after: Definition, routes: readonly Route[]): string[] {
   const entry = routeEntryOf(after)
   if (lostRules(entry.access, accessIn(before)).length === 0) return []
-  const table = new RouteTable([entry])
+  const table = routeTableOf([entry])
   return routes.map(entryOf)
-    .filter(one => one.target === entry.target || (one.host === entry.host && table.serving(one) !== undefined))
+    .filter(one => one.target === entry.target || (one.host === entry.host && servingRoute(table, one) !== undefined))
     .filter(one => matchText(one) !== matchText(entry) && lostRules(entry.access, one.access).length > 0)
     .map(one => `${matchText(one)} has its own route, and stays open to ${audienceOf(one.access)}`)
 }
@@ -87,7 +87,7 @@ export function routeLosses (
   const entriesOf = (row: ResourceRow | null): RouteEntry[] => row === null ? [] : [routeEntryOf(row.definition)]
   const [old, next] = [entriesOf(before), entriesOf(after)]
   const openings =
-    openingsOf(new RouteTable([...old, ...others]), new RouteTable([...next, ...others]), [...old, ...next])
+    openingsOf(routeTableOf([...old, ...others]), routeTableOf([...next, ...others]), [...old, ...next])
   if (after === null && before?.tags[APPLICATION_TAG] !== undefined) return [...openings, returningLine(before)]
   if (openings.length > 0 || (before !== null && after !== null)) return openings
   return [...old.flatMap(forgottenRules), ...next.flatMap(entry => newRouteLosses(entry, others))]

@@ -41,44 +41,46 @@ export interface Inheritance {
   readonly unlike?: RouteEntry
 }
 
-export class RouteTable {
-  /** The most specific path comes first. */
-  readonly #byHost: ReadonlyMap<string, readonly RouteEntry[]>
-  readonly #wildcards: readonly string[]
+export interface RouteTable {
+  /** The most specific path or wildcard comes first. */
+  readonly byHost: ReadonlyMap<string, readonly RouteEntry[]>
+  readonly wildcards: readonly string[]
+}
 
-  constructor (entries: readonly RouteEntry[]) {
-    this.#byHost = Map.groupBy(entries.toSorted(bySpecificity), ({ host }) => host)
-    this.#wildcards = [...this.#byHost.keys()].filter(host => host.startsWith('*'))
-      .sort((one, other) => other.length - one.length)
-  }
+export function routeTableOf (entries: readonly RouteEntry[]): RouteTable {
+  const byHost = Map.groupBy(entries.toSorted(bySpecificity), ({ host }) => host)
+  const wildcards = [...byHost.keys()].filter(host => host.startsWith('*'))
+  return { byHost, wildcards: wildcards.sort((one, other) => other.length - one.length) }
+}
 
-  /** The routes among which nginx chooses for a host. */
-  routesOf (host: string): readonly RouteEntry[] {
-    const isOwn = this.#byHost.has(host) || isStream({ host })
-    return this.#byHost.get(isOwn ? host : this.#wildcards.find(one => hostRank(one, host) >= 0) ?? '') ?? []
-  }
+/** The routes among which nginx chooses for a host. */
+function routesOf (table: RouteTable, host: string): readonly RouteEntry[] {
+  const isOwn = table.byHost.has(host) || isStream({ host })
+  return table.byHost.get(isOwn ? host : table.wildcards.find(one => hostRank(one, host) >= 0) ?? '') ?? []
+}
 
-  /** The route that gets the requests of a match, apart from those that more specific routes take. */
-  serving ({ host, path }: Match): RouteEntry | undefined {
-    return this.routesOf(host).find(route => commonPath(route.path, path) === path)
-  }
+/** The route that gets the requests of a match, apart from those that more specific routes take. */
+export function servingRoute (table: RouteTable, { host, path }: Match): RouteEntry | undefined {
+  return routesOf(table, host).find(route => commonPath(route.path, path) === path)
+}
 
-  /**
-   * A new path gets the rules of the route that has served it. A new host or port gets those of its service's other
-   * routes, if they all have the same.
-   */
-  inheritance (route: Omit<RouteEntry, 'access'>, ofService: readonly RouteEntry[]): Inheritance {
-    const former = this.serving(route)
-    if (former !== undefined && isRestricted(former.access) && !areUnrelated(route, former))
-      return { access: former.access, from: former }
-    const siblings = ofService.filter(one => isStream(one) === isStream(route))
-    const from = siblings.find(({ access }) => isRestricted(access))
-    if (from === undefined || (former?.host === route.host && former.target === route.target))
-      return { access: OPEN_ACCESS }
-    return former?.host !== route.host && siblings.every(({ access }) => isSameAccess(access, from.access))
-      ? { access: from.access, from }
-      : { access: OPEN_ACCESS, unlike: from }
-  }
+/**
+ * A new path gets the rules of the route that has served it. A new host or port gets those of its service's other
+ * routes, if they all have the same.
+ */
+export function inheritanceIn (
+  table: RouteTable, route: Omit<RouteEntry, 'access'>, ofService: readonly RouteEntry[]
+): Inheritance {
+  const former = servingRoute(table, route)
+  if (former !== undefined && isRestricted(former.access) && !areUnrelated(route, former))
+    return { access: former.access, from: former }
+  const siblings = ofService.filter(one => isStream(one) === isStream(route))
+  const from = siblings.find(({ access }) => isRestricted(access))
+  if (from === undefined || (former?.host === route.host && former.target === route.target))
+    return { access: OPEN_ACCESS }
+  return former?.host !== route.host && siblings.every(({ access }) => isSameAccess(access, from.access))
+    ? { access: from.access, from }
+    : { access: OPEN_ACCESS, unlike: from }
 }
 
 /** Paths with `*` can overlap in a number of ways that grows with the square of the routes. */
@@ -93,14 +95,14 @@ const OVERLAPS_MAX = 500
 export function openingsOf (before: RouteTable, after: RouteTable, changed: readonly Match[]): string[] {
   const places = new Map(changed.map(match => [matchText(match), match]))
   for (const { host, path: own } of changed) {
-    for (const other of new Set([...before.routesOf(host), ...after.routesOf(host)])) {
+    for (const other of new Set([...routesOf(before, host), ...routesOf(after, host)])) {
       const path = commonPath(own, other.path)
       if (path !== undefined && places.size < changed.length + OVERLAPS_MAX)
         places.set(matchText({ host, path }), { host, path })
     }
   }
   return [...places].flatMap(([text, place]) => {
-    const [old, next] = [before.serving(place), after.serving(place)]
+    const [old, next] = [servingRoute(before, place), servingRoute(after, place)]
     if (old === undefined || next === undefined || areUnrelated(old, next)) return []
     const lost = lostRules(old.access, next.access).join(' and ')
     return lost === '' ? [] : `removes ${lost} of ${text}, which opens it to ${audienceOf(next.access)}`

@@ -12,8 +12,6 @@ import {
   routeEntryOf, TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { planRecord } from '../../access/records.ts'
-import { ReleaseAccess } from '../../access/release-access.ts'
 import { supportsHolds } from '../../compat.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { groupName, ingressesOf, TAGS } from '../../state/names.ts'
@@ -24,6 +22,8 @@ import type { RolloutState, RouteOwner } from '../model/rollout-state.ts'
 import { areLoaded, instanceName, routeOf } from '../services/gates.ts'
 import { leadsTo } from '../services/offers.ts'
 import type { ServicePlan } from '../services/service-plan.ts'
+import { planRecord } from './access-records.ts'
+import { ReleaseAccess } from './release-access.ts'
 import { withSettings } from './route-settings.ts'
 
 type Definition = ResourceRow['definition']

@@ -2,18 +2,17 @@
  * Copies the users that `auth` names from the private part of a service to a secret of their own. So balancers read
  * names and hashes, and nothing else of the application. A route admits nobody until its secret exists.
  */
-import { type PrivatePart, parseUsers, ROUTE } from '@hivemind/contracts'
+import { type PrivatePart, parseUsers } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { supportsRouteAccess } from '../compat.ts'
-import { readPrivateParts } from '../orders/private-parts.ts'
 import type { WantedService } from '../releases/draft.ts'
 import { readSecret, type SecretStore } from '../secrets.ts'
 import { ownValue, servicesOf } from '../state/applications.ts'
 import { currentRelease } from '../state/history.ts'
-import type { Inventory } from '../state/inventory.ts'
-import { usersSecretName, usersSecretsOf } from '../state/names.ts'
+import { usersSecretName } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
+import { readPrivateParts } from './private-parts.ts'
 
 const RETRY_MS = 2_000
 
@@ -31,14 +30,6 @@ export function usersRefusals (services: readonly WantedService[], view: View): 
       return []
     } catch (error) { return `service ${service.name}: the secret ${name} of auth: ${(error as Error).message}` }
   }))
-}
-
-/** A secret is pruned with the last revision that names it. So one such revision stays while a route has the secret. */
-export function revisionsWithUsers ({ rows, applications }: Inventory): string[] {
-  const newest = new Map<unknown, string>([...applications.values()].flatMap(({ revisions }) => [...revisions])
-    .sort(([, one], [, other]) => one.number - other.number)
-    .flatMap(([name, { app, spec }]) => usersSecretsOf(app, spec).map(secret => [secret, name] as const)))
-  return rows(ROUTE.name).flatMap(({ definition }) => newest.get(definition['auth']) ?? [])
 }
 
 /** The secret of a private part, and the name of the users in it. */

@@ -8,13 +8,13 @@ import {
   routeName
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { supportsRouteAccess } from '../compat.ts'
-import { ACCESS_RECORD } from '../kinds.ts'
-import { change, create, type Operation, remove } from '../rollout/model/operations.ts'
-import type { RolloutState } from '../rollout/model/rollout-state.ts'
-import { withoutSettings } from '../rollout/resources/route-settings.ts'
-import type { Inventory } from '../state/inventory.ts'
-import { sha256 } from '../state/names.ts'
+import { supportsRouteAccess } from '../../compat.ts'
+import { ACCESS_RECORD } from '../../kinds.ts'
+import type { Inventory } from '../../state/inventory.ts'
+import { sha256 } from '../../state/names.ts'
+import { change, create, type Operation, remove } from '../model/operations.ts'
+import type { RolloutState } from '../model/rollout-state.ts'
+import { withoutSettings } from './route-settings.ts'
 
 /** The most records of routes that no longer exist. */
 export const UNUSED_RECORDS_MAX = 2_000

@@ -3,17 +3,18 @@
  * route, and a plan shows them beforehand. Pure.
  */
 import {
-  type Access, APPLICATION_USERS_PREFIX, accessFields, accessIn, type Inheritance, isRestricted, OPEN_ACCESS,
-  PRIVATE_NETWORKS, ROUTE, type RouteEntry, RouteTable, routeEntryOf, routeKey, withInherited
+  type Access, APPLICATION_USERS_PREFIX, accessFields, accessIn, type Inheritance, inheritanceIn, isRestricted,
+  OPEN_ACCESS, PRIVATE_NETWORKS, ROUTE, type RouteEntry, type RouteTable, routeEntryOf, routeKey, routeTableOf,
+  servingRoute, withInherited
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { supportsRouteAccess } from '../compat.ts'
-import { ACCESS_RECORD, type Release } from '../kinds.ts'
-import { withoutSettings } from '../rollout/resources/route-settings.ts'
-import type { NamedSpec } from '../state/applications.ts'
-import { type Ingress, ingressesOf, sha256, TAGS, usersPrefix, usersSecretsOf } from '../state/names.ts'
-import { listOf, type Snapshot } from '../state/snapshot.ts'
-import { isPrivateList, lastingAccess, withoutPrivateList } from './records.ts'
+import { supportsRouteAccess } from '../../compat.ts'
+import { ACCESS_RECORD, type Release } from '../../kinds.ts'
+import type { NamedSpec } from '../../state/applications.ts'
+import { type Ingress, ingressesOf, sha256, TAGS, usersPrefix, usersSecretsOf } from '../../state/names.ts'
+import { listOf, type Snapshot } from '../../state/snapshot.ts'
+import { isPrivateList, lastingAccess, withoutPrivateList } from './access-records.ts'
+import { withoutSettings } from './route-settings.ts'
 
 export interface Succession {
   /** The services of the release that serves, and of the one that follows it. Outside a trial they are the same. */
@@ -116,19 +117,19 @@ export class ReleaseAccess {
   #fromOthers (service: string, ingress: Ingress): Inheritance {
     this.#sources ??= this.#findSources()
     const { table, own, coming } = this.#sources
-    const found = table.inheritance(entryOf(ingress), this.#siblingsOf(service, own))
+    const found = inheritanceIn(table, entryOf(ingress), this.#siblingsOf(service, own))
     // A copy of the file's own list would stay when the file drops that list.
     const row = ingress.settings?.allow === undefined ? undefined : own.find(one => one === found.from)?.row
     const listed = row === undefined ? found.access.allow : lastingAccess(row).allow
     const allow = listed.length === 0 && this.#wouldPublish(ingress, table) ? INHERITED_PRIVATE_LIST : listed
     const access = { ...found.access, allow }
-    const from = access.auth === '' && !ingress.auth ? coming.serving(ingress.match) : undefined
+    const from = access.auth === '' && !ingress.auth ? servingRoute(coming, ingress.match) : undefined
     return from === undefined ? { ...found, access } : { from, access: { ...access, auth: from.access.auth } }
   }
 
   /** Whether a new public route takes a path from one that has `public: false`, and keeps that. */
   #wouldPublish ({ match, isPublic, settings }: Ingress, table: RouteTable): boolean {
-    const above = table.serving(match)
+    const above = servingRoute(table, match)
     if (!isPublic || settings?.allow !== undefined || above?.host !== match.host) return false
     const key = routeKey(above, sha256)
     return this.#former.get(key)?.isPublic === false && this.#next.get(key)?.isPublic !== true
@@ -152,7 +153,7 @@ export class ReleaseAccess {
       .map(({ definition }) =>
         routeEntryOf({ ...definition, ...isPrivateList(definition['allow']) && { allow: INHERITED_PRIVATE_LIST } }))
     const coming = [...this.#next.values()].filter(({ key, auth }) => auth && !this.#former.has(key))
-    return { own, table: new RouteTable([...own, ...foreign]), coming: new RouteTable(coming.map(entryOf)) }
+    return { own, table: routeTableOf([...own, ...foreign]), coming: routeTableOf(coming.map(entryOf)) }
   }
 
   /** The routes of one release appear in any order, so what the file says about a new one is not passed on here. */

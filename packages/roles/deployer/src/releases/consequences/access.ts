@@ -2,19 +2,19 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
   accessIn, audienceOf, type Exposure, exposuresOf, isAccessRule, isRestricted, isSameAccess, matchText, openingsOf,
-  openSiblingLine, ROUTE, RouteTable, routeEntryOf, routeSettings, TCP_IDLE_SECONDS
+  openSiblingLine, ROUTE, routeEntryOf, routeSettings, routeTableOf, servingRoute, TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import { coversApp, type ResourceRow, type TokenScope } from '@hivemind/role'
-import { supportsRouteAccess } from '../compat.ts'
-import { ACCESS_RECORD, type Release } from '../kinds.ts'
-import { listed } from '../lists.ts'
-import { withoutSettings } from '../rollout/resources/route-settings.ts'
-import { type NamedSpec, servicesOf } from '../state/applications.ts'
-import { ingressesOf, TAGS } from '../state/names.ts'
-import { listOf, Snapshot } from '../state/snapshot.ts'
-import type { View } from '../view.ts'
-import { isPrivateList, lastingAccess } from './records.ts'
-import { ReleaseAccess } from './release-access.ts'
+import { supportsRouteAccess } from '../../compat.ts'
+import { ACCESS_RECORD, type Release } from '../../kinds.ts'
+import { listed } from '../../lists.ts'
+import { isPrivateList, lastingAccess } from '../../rollout/resources/access-records.ts'
+import { ReleaseAccess } from '../../rollout/resources/release-access.ts'
+import { withoutSettings } from '../../rollout/resources/route-settings.ts'
+import { type NamedSpec, servicesOf } from '../../state/applications.ts'
+import { ingressesOf, TAGS } from '../../state/names.ts'
+import { listOf, Snapshot } from '../../state/snapshot.ts'
+import type { View } from '../../view.ts'
 
 /** @param routes - definitions; where there is none, the file tells */
 function exposuresWith (services: readonly NamedSpec[], routes: ReadonlyArray<ResourceRow['definition']>): Exposure[] {
@@ -63,8 +63,8 @@ export function forecastAccess (
   const leaving = own.filter(row => !staying.has(row))
   const entriesOf = (rows: readonly ResourceRow[]) => rows.map(({ definition }) => routeEntryOf(definition))
   const foreign = entriesOf(view.resources.filter(({ kind, tags }) => kind === ROUTE.name && tags[TAGS.app] !== app))
-  const before = new RouteTable([...foreign, ...entriesOf(own)])
-  const after = new RouteTable([...foreign, ...routes.map(({ entry }) => entry)])
+  const before = routeTableOf([...foreign, ...entriesOf(own)])
+  const after = routeTableOf([...foreign, ...routes.map(({ entry }) => entry)])
   const changed =
     routes.filter(one => !one.present || !isSameAccess(accessIn(one.present.definition), one.entry.access))
   const forgotten = supportsRouteAccess(view) ? [] : leaving.filter(row => isRestricted(lastingAccess(row)))
@@ -78,7 +78,7 @@ export function forecastAccess (
       ...routes.flatMap(({ entry, inherited }) =>
         inherited?.unlike && !isRestricted(entry.access) ? openSiblingLine(entry, inherited.unlike) : []),
       ...routes.flatMap(({ entry, present }) => {
-        const former = present === undefined ? before.serving(entry) : undefined
+        const former = present === undefined ? servingRoute(before, entry) : undefined
         return former !== undefined && others.has(former) && former.path !== entry.path
           ? `takes ${matchText(entry)} from the route ${matchText(former)}, which is not part of ${app}`
           : []
