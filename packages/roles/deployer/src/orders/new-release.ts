@@ -56,7 +56,7 @@ import { fillVariables, type ReleaseVariables, type VariablesRequest } from '../
 import { changeApp, commitOrder, conflictMessage, type OrderContext, REFUSALS_MAX, stateRefusals } from './order.ts'
 import { type Preview, previewNotes } from './previews.ts'
 import { readPrivateParts, SecretNames } from './private-parts.ts'
-import { usersRefusals } from './user-secrets.ts'
+import { returningUsers, usersRefusals } from './user-secrets.ts'
 
 /** How a release is tried. */
 export interface Terms { readonly canaryPercent?: number | undefined, readonly shadow?: ShadowOrder | undefined }
@@ -161,7 +161,8 @@ export async function orderRelease (
   ].slice(0, REFUSALS_MAX)
   return await commitOrder({
     app: head.app, version: app?.version ?? 0, release: number, changed, refusals,
-    ...draft.changed && takenAway(request, draft, inventory, new Snapshot(view), routes.losses),
+    ...draft.changed && takenAway(request, draft, inventory, new Snapshot(view),
+      [...routes.losses, ...head.origin === 'rollback' ? returningUsers(services, present, parts) : []]),
     services: changesIn(draft, head.origin === 'apply' ? jobsOf(draft, application) : new Set()),
     exposed: routes.exposed, needsAdmin, ...warnings.length > 0 && { warnings },
     notes: [

@@ -5,9 +5,9 @@
 import { type PrivatePart, parseUsers } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { supportsRouteAccess } from '../compat.ts'
-import type { WantedService } from '../releases/draft.ts'
+import type { PrivateParts, WantedService } from '../releases/draft.ts'
 import { readSecret, type SecretStore } from '../secrets.ts'
-import { ownValue, servicesOf } from '../state/applications.ts'
+import { ownValue, type ServiceVersion, servicesOf } from '../state/applications.ts'
 import { currentRelease } from '../state/history.ts'
 import { usersSecretName } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
@@ -30,6 +30,16 @@ export function usersRefusals (services: readonly WantedService[], view: View): 
       return []
     } catch (error) { return `service ${service.name}: the secret ${name} of auth: ${(error as Error).message}` }
   }))
+}
+
+/** A rollback restores the secrets of its release, and so users that were removed. Each line completes "this ...". */
+export function returningUsers (
+  services: readonly WantedService[], present: readonly ServiceVersion[], parts: PrivateParts
+): string[] {
+  const differs = (name: string, { secrets }: PrivatePart): boolean => present.some(({ secret }) =>
+    ![undefined, ownValue(secrets, name)].includes(ownValue(parts.get(secret)?.secrets ?? {}, name)))
+  return services.flatMap(one => one.spec.routes.filter(({ auth }) => auth && differs(auth, one.private)))
+    .map(({ host, path }) => `restores the earlier users and passwords of ${host}${path}, also those removed since`)
 }
 
 /** The secret of a private part, and the name of the users in it. */

@@ -47,3 +47,12 @@ t.test('the copy follows the users of the release, also back from one that has f
   }
   t.strictSame(written, ['ann', 'bob', 'ann'].map(user => [usersSecretName('shop', 'staff'), lineOf(user), ['nginx']]))
 })
+
+t.test('a rollback says that it brings earlier users back', async t => {
+  const deployer = upgraded()
+  for (const user of ['ann', 'bob']) {
+    await apply(deployer, lineOf(user))
+    deployer.end('succeeded')
+  }
+  t.match((await deployer.order('rollback')).announcements, [/^restores the earlier users and passwords of a.test/])
+})
