@@ -143,7 +143,7 @@ check(6, [settled(5)], {
     'the command ends a drain': [probe(20), typed(21, 'node drain b --undo')],
     'the command only fetches a file': [probe(20), typed(21, 'app restore shop --path orders')],
     'the failure begins before the command': [probe(18), probe(20), typed(21, 'app restart shop db')],
-    'the failure outlasts the command': [probe(20), typed(21, 'app restart shop db'), probe(22)],
+    'the failure outlasts the command': [probe(20), typed(21, 'app restart shop db'), probe(21)],
     'the command denies any change': [probe(20), typed(21, 'app restart shop db', 6, DENIAL)],
     'another service was announced': [probe(20), command(21, 0, WARNING.replace('db', 'db2'))],
     'only the progress tells of it': [probe(20), command(21, 0, 'db: it stops')],

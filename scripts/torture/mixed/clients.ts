@@ -67,6 +67,7 @@ export class Clients {
   readonly #cluster: Cluster
   readonly #journal: Journal
   readonly #acts: number
+  readonly #attempts: Array<() => Promise<void>> = []
   #holder = { node: '', fence: 0, version: '', heardMs: 0 }
   #workerHeardMs = 0
   #secondary: Knot | undefined
@@ -99,6 +100,9 @@ export class Clients {
       this.#probe(profileOf('the ssh user', PROXY), () => this.logIn(USER), SSH_PAUSE_MS)
     ])
   }
+
+  /** Each client makes one more attempt at once, which finds a command that has returned too early. */
+  tryNow (): void { for (const attempt of this.#attempts) void attempt() }
 
   /** @returns the version of the shop */
   async page (node: string): Promise<string> { return await this.request(node, { headers: { host: ROUTE } }) }
@@ -163,11 +167,13 @@ export class Clients {
   }
 
   async #probe (profile: ClientProfile, use: () => Promise<unknown>, pauseMs = PAUSE_MS): Promise<void> {
-    await this.repeat(pauseMs, async () => {
+    const attempt = async (): Promise<void> => {
       const startMs = Date.now()
       const error = await use().then(() => null, ({ message }: Error) => message.replace(/\s+/g, ' ').slice(0, 120))
       this.#journal.record({ type: 'probe', ...profile, startMs, error })
-    })
+    }
+    this.#attempts.push(attempt)
+    await this.repeat(pauseMs, attempt)
   }
 
   async #look (node: string): Promise<void> {

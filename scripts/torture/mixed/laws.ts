@@ -194,9 +194,9 @@ function * interruptions (history: History): Iterable<Violation> {
   for (const { client, objects, startMs, lagMs = 0, atMs, error } of entriesOf(history, 'probe')) {
     if (error === null) reported.delete(client)
     if (error === null || reported.has(client)) continue
-    if (excuses.some(one => atMs >= one.fromMs && startMs - lagMs <= one.untilMs && one.covers(objects))) continue
+    if (excuses.some(one => atMs >= one.fromMs && startMs - lagMs < one.untilMs && one.covers(objects))) continue
     reported.add(client)
-    yield { law: 6, atMs, text: `${client} fails unannounced (${error})${occasionOf(history, atMs)}` }
+    yield { law: 6, atMs, text: `${client} fails unannounced (${error})${occasionOf(history, startMs)}` }
   }
 }
 
@@ -213,7 +213,7 @@ function * openings (history: History): Iterable<Violation> {
 
 function occasionOf (history: History, atMs: number): string {
   const command = entriesOf(history, 'command').findLast(({ startMs }) => startMs <= atMs)
-  return command === undefined ? '' : `, ${atMs <= command.atMs ? 'during' : 'after'} "${command.line}"`
+  return command === undefined ? '' : `, ${atMs < command.atMs ? 'during' : 'after'} "${command.line}"`
 }
 
 /** Before the first fault, every notice is false. */

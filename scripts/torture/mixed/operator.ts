@@ -116,6 +116,7 @@ export class Operator {
     const patience = PATIENCE_SECONDS[this.#faults.areActive ? 'duringFault' : 'usual']
     const { code, stdout, stderr } = await this.#cluster.machine(node).type(words, patience)
     const endMs = Date.now()
+    if (!isDisturbed(this.#journal.history)) this.#clients.tryNow()
     const after = await this.observe()
     this.#journal.record({
       type: 'command', line: `${words.join(' ')} # on ${node}`, startMs, code, output: stdout + stderr, effects,
