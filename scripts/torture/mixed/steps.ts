@@ -72,7 +72,7 @@ function drawCommand (chance: RandomSource, isCalm: boolean): string {
   return pick(chance, isCalm ? ordinary : [...ordinary, ...others])
 }
 
-/** Only the first step of a round has several parts, because a fault could keep it from starting what it has stopped. */
+/** Only the first step of a round has several parts, because a fault could keep it from starting what it stopped. */
 function drawFirstCommand (chance: RandomSource, isCalm: boolean): string {
   if (draw(chance, 3) > 0) return drawCommand(chance, isCalm)
   const release = isCalm ? 'good' : pick(chance, ['good', 'broken'])

@@ -73,6 +73,8 @@ export interface DrainForecast {
   readonly delayed?: DrainForecast['stranded']
   /** The guests that stop while they move. */
   readonly interrupted: readonly string[]
+  /** Guests of that sort which are on other nodes, and do not work yet. Absent if there are none. */
+  readonly starting?: readonly string[]
   /** What the drain takes away, in lines for `announce`. */
   readonly losses?: readonly string[]
 }

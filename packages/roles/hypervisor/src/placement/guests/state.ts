@@ -109,3 +109,7 @@ export function expectStopped (vm: Vm, view: PlacementView): void {
         : 'try again when it is stopped'
   throw new Error(`${name} is ${state}; ${advice}. Nothing was changed`)
 }
+
+/** Whether a guest that should run does. The names of its service must also lead to a replica. */
+export const hasStarted = (vm: Vm, view: PlacementView): boolean =>
+  guestState(vm, view).isSettled && (vm.type !== 'replica' || vm.ready === true)

@@ -9,6 +9,7 @@ import { currentFact, isReachable } from '../cluster/nodes.ts'
 import { uploadDelay } from '../cluster/release-snapshots.ts'
 import { isGlobal, isPendingJob, isReplaceable } from '../cluster/replicas.ts'
 import { isReadyToLeave } from '../guests/revisions.ts'
+import { hasStarted } from '../guests/state.ts'
 import { ClusterCapacity } from '../scheduler/rank.ts'
 import type { Scorer } from '../scheduler/scoring.ts'
 import { standbyGroupOf, standbyGroups } from '../standbys/groups.ts'
@@ -44,7 +45,10 @@ export function forecastDrain (node: string, present: PlacementView, score: Scor
     }
   }
   const leaving = isReachable(node, view) ? here.filter(vm => !staying.has(vm)) : []
+  const starting = [...present.vms.values()]
+    .filter(vm => vm.parent !== node && stopsToMove(vm) && !hasStarted(vm, present)).map(({ name }) => name)
   return {
+    ...starting.length > 0 && { starting: starting.slice(0, LINES_MAX) },
     stranded: stranded.slice(0, LINES_MAX), delayed: delayed.slice(0, LINES_MAX),
     interrupted: leaving.filter(stopsToMove).map(({ name }) => name).sort().slice(0, LINES_MAX),
     losses: interruptions(leaving, view).slice(0, LINES_MAX)

@@ -45,6 +45,15 @@ t.test('the forecast names a failing guest, which the drain does not move', asyn
   t.same(onB(cluster), ['db', 'volume.data'])
 })
 
+t.test('the forecast names a guest on another node only while it does not work', async t => {
+  const cluster = await running(t)
+  const empty = { stranded: [], delayed: [], interrupted: [], losses: [] }
+  t.strictSame(await cluster.role.ask('drain-forecast', { node: 'a' }), empty)
+  cluster.more['b'] = { [factName(cluster.vm('db').id)]: { state: 'restarting', install: 1 } }
+  await settle(cluster)
+  t.strictSame(await cluster.role.ask('drain-forecast', { node: 'a' }), { ...empty, starting: ['db'] })
+})
+
 t.test('the forecast promises no move from an unreachable node', async t => {
   const cluster = await running(t)
   await settle(cluster, { reachable: false })

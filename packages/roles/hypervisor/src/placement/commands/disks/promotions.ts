@@ -6,7 +6,7 @@ import { isStandby, type Vm } from '../../../shared/vm.ts'
 import { volumeName } from '../../../shared/volume.ts'
 import { isReachable } from '../../cluster/nodes.ts'
 import { expectNoPendingJob, isService } from '../../cluster/replicas.ts'
-import { guestState } from '../../guests/state.ts'
+import { guestState, hasStarted } from '../../guests/state.ts'
 import { moveLosses } from '../../losses/moves.ts'
 import { standbyGroupOf } from '../../standbys/groups.ts'
 import { servicesOf } from '../../standbys/nodes.ts'
@@ -65,9 +65,7 @@ const progressRequest = z.strictObject({
 /** The progress after the switch: the promotion is done when enough containers run again. */
 function startOf (volume: Vm, containers: number, view: PlacementView): PromotionProgress {
   const guests = (standbyGroupOf(volume, view)?.guests ?? []).map(vm => ({ vm, ...guestState(vm, view) }))
-  const working = guests.filter(
-    ({ vm, isSettled }) => isService(vm) && isSettled && (vm.type !== 'replica' || vm.ready)
-  )
+  const working = guests.filter(({ vm }) => isService(vm) && hasStarted(vm, view))
   if (working.length >= containers) return { phase: 'done', problem: '' }
   const failing = guests.find(({ problem }) => problem !== '')
   return { phase: 'starting', problem: failing === undefined ? '' : `${failing.vm.name}: ${failing.problem}` }
