@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { ran } from '../../packages/node/cli/test/running.ts'
 import { expectOk, Fleet } from '../support/fleet.ts'
+import { until } from '../support/until.ts'
 
 const ROLE = `import { defineAsk, defineRole } from '@hivemind/role'
 import { z } from 'zod'
@@ -106,4 +107,10 @@ t.test('renaming a node and removing a secret name the role that suffers', async
   t.match(await outcome('node rename b c', 'n\n'), [6, /^takes the setting bell\.b of doors/])
   await hivemind(`secret set code --file ${file} --roles doors`)
   t.match(await outcome('secret remove code'), [0, /^takes the secret code from the role doors/])
+})
+
+t.test('automatic removal names the nodes that are away already', async t => {
+  expectOk(await fleet.run('b', ['agent', 'stop']))
+  await until('b is unreachable', async () => (await hivemind('member list -o json')).includes('"unreachable"'))
+  t.match(await outcome('config set members.failed remove-after=1s', 'n\n'), [6, /^removes the unreachable node b/])
 })

@@ -24,6 +24,7 @@ import { OrderQueue } from './orders/queue.ts'
 import { UserSecrets } from './orders/user-secrets.ts'
 import { Reconciler } from './rollout/reconciler.ts'
 import { READ_KINDS, READ_TOPICS, WRITTEN_KINDS } from './state/snapshot.ts'
+import { unattendedApplications } from './state/unattended.ts'
 import { trackState } from './view.ts'
 
 /** The reference manual describes the fields of these kinds. */
@@ -52,6 +53,7 @@ export const deployerRole = (
   kinds: Object.fromEntries(KINDS.map(kind => [kind.name, logOutline(kind)])),
   config: z.object({}),
   track: trackState,
+  losses: unattendedApplications,
   async reconcile (_, context) {
     await users.write(context)
     await reconciler.reconcile(context)

@@ -1,5 +1,5 @@
 /** Asks the roles what a change of a node, a role or a resource would take away. The lines are for `announce`. */
-import type { Resource, Role } from '@hivemind/api'
+import type { Member, Resource, Role } from '@hivemind/api'
 import { HivemindError, type Tags } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
 import type { Context } from '@hivemind/command'
@@ -15,7 +15,7 @@ function asEmpty (error: unknown): { readonly items: readonly never[] } {
 export const listRoles = async (context: Context): Promise<readonly Role[]> =>
   (await (await context.client()).call('role-list').catch(asEmpty)).items
 
-const listNodes = async (context: Context): Promise<readonly Node[]> =>
+const listNodes = async (context: Context): Promise<readonly Member[]> =>
   (await (await context.client()).call('member-list').catch(asEmpty)).items
 
 const findNode = (nodes: readonly Node[], text: string): Node | undefined =>
@@ -45,6 +45,11 @@ export async function forecastRenaming (context: Context, nameOrId: string, to: 
   const node = findNode(nodes, nameOrId)
   return node === undefined ? [] : lostByRenaming(roles, node.name, to)
 }
+
+/** The time of `remove-after` also counts for nodes that are away already. */
+export const forecastAutomaticRemoval = async (context: Context): Promise<readonly string[]> =>
+  (await listNodes(context)).filter(({ condition, raft }) => condition === 'unreachable' && raft === 'none')
+    .map(({ name }) => `removes the unreachable node ${name} for good once it has been away that long, unless it has data`)
 
 interface RoleChange {
   /** Whether a node may run the role afterwards. */

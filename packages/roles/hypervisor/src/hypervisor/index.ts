@@ -36,6 +36,7 @@ import { interruptionsOf } from './commands/interruptions.ts'
 import { logAsks, usageAsk } from './commands/monitoring.ts'
 import { confirmAsk, volumeCommands } from './commands/volumes.ts'
 import { config } from './config.ts'
+import { abandonedGuests } from './controllers/abandoned-guests.ts'
 import { CONFINE_MS } from './controllers/confinement.ts'
 import { WATCH_MS } from './controllers/network-watch.ts'
 import { ADJUST_MS } from './controllers/shared-memory.ts'
@@ -90,7 +91,7 @@ export const role = defineRole({
     { port, from: 'nodes', onDemand: true }, { port: WIREGUARD_PORT, protocol: 'udp', from: 'nodes', onDemand: true }
   ],
   track: trackView,
-  losses: (change, view, config) => [...interruptionsOf(change, view, config)],
+  losses: (change, view, config) => [...interruptionsOf(change, view, config), ...abandonedGuests(change, view)],
   reconcile: async (view, context) => await hypervisor.reconcile(view, context),
   async release (reason, context, { isNodeRemoved }) {
     if (reason === 'removed') await hypervisor.leave(context, isNodeRemoved)

@@ -47,7 +47,8 @@ export const hivemindDeployer: ShippedRole = {
     {"name":"app-replicas","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-locate","reads":true,"permission":{"needs":"viewer","scoped":{"grant":"exec"}}},
     {"name":"app-exec","reads":true,"permission":{"needs":"viewer","scoped":{"grant":"exec"}}},
-    {"name":"app-logs","reads":true,"permission":{"needs":"viewer","scoped":{}}}
+    {"name":"app-logs","reads":true,"permission":{"needs":"viewer","scoped":{}}},
+    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [

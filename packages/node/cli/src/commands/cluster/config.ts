@@ -1,9 +1,11 @@
 /** `hivemind config`: shows and changes the settings of the cluster. */
 import { EXIT } from '@hivemind/base'
 import { alternatives, defineCommand, usageError } from '@hivemind/command'
+import { announce } from '@hivemind/command/input'
 import {
-  ageText, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showWritten
+  ageText, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showWritten, yesOption
 } from '@hivemind/command/output'
+import { forecastAutomaticRemoval } from '../../roles/forecast.ts'
 
 export const configGet = defineCommand({
   name: 'config get',
@@ -49,10 +51,12 @@ export const configSet = defineCommand({
     'hivemind config set tasks.keep "3 days"'
   ],
   operands: [keyOperand, { name: 'VALUE', about: 'New value.' }],
-  options: { reason: reasonOption },
+  options: { reason: reasonOption, yes: yesOption },
   async run ({ operands: [key = '', value = ''], options }, context) {
     const client = await context.client()
     const body = { value, ...reasonOf(options.reason) }
+    if (key === 'members.failed' && /^\s*remove-after/i.test(value))
+      await announce(context, await forecastAutomaticRemoval(context), options)
     const reply = await client.call('config-set', { params: { name: key }, body })
     showWritten(context, reply, `set ${reply.item.key} to ${reply.item.value}`)
     return EXIT.ok

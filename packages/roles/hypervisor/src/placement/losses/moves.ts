@@ -5,7 +5,7 @@ import { unsavedSnapshots } from '../cluster/release-snapshots.ts'
 import { isReplaceable, isService } from '../cluster/replicas.ts'
 import type { PlacementView } from '../view.ts'
 
-const serviceTitle = ({ name, replica }: Vm): string =>
+export const serviceTitle = ({ name, replica }: Vm): string =>
   replica === undefined ? `the guest ${name}` : `the service ${replica.service} of ${replica.application}`
 
 /** QEMU moves a machine while it runs, and a replaceable replica serves until its successor does. */
