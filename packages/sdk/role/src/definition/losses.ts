@@ -3,7 +3,7 @@
  * it. A loss is a text that completes "this ...", such as "ends 2 sessions of ada".
  */
 import * as z from 'zod'
-import { resource } from '../protocol/messages.ts'
+import { resource } from '../state/resource-schema.ts'
 import type { ResourceRow } from '../state/state.ts'
 import type { Ask, AskContext } from './asks.ts'
 import type { ResourceVerdict, ResourceWrite } from './hooks.ts'

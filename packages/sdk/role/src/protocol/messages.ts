@@ -12,6 +12,7 @@ import { manifest } from '../manifest/manifest.ts'
 import { nodeNeeds } from '../manifest/node-needs.ts'
 import { PERMISSIONS } from '../manifest/permissions.ts'
 import { processLimits } from '../manifest/process-limits.ts'
+import { resource } from '../state/resource-schema.ts'
 import { activity } from './progress.ts'
 
 /** Versions of this protocol that this release speaks. */
@@ -59,11 +60,6 @@ const member = z.object({
   drainedIndex: index.optional(), failedIndex: index.optional(), failedAt: z.number().optional(),
   isStopped: z.boolean().optional(), isShutOut: z.boolean().optional(), hasData: z.boolean().optional(),
   tags: z.record(z.string(), z.string()).optional()
-})
-export const resource = z.object({
-  id, kind: id, name: id, definition: z.record(z.string(), z.unknown()), tags: z.record(z.string(), z.string()),
-  parent: z.string().max(256), keys: z.array(z.string()), version: z.int().min(1),
-  changedIndex: index.optional()
 })
 /** The input of `CHECK_RESOURCE`. Earlier releases neither send nor read `write`. */
 export const checkedResource = resource.extend({
