@@ -1,9 +1,7 @@
 /** Options for resources: definition, tags, keys and parent. */
-import type { CallArguments } from '@hivemind/api'
+import type { Resource } from '@hivemind/api'
 import { usageError } from '../options.ts'
 import { parseJsonObject } from './text.ts'
-
-type ResourceFields = NonNullable<CallArguments<'resource-change'>[0]['body']>
 
 export const selectorOption = {
   kind: 'text', short: 'l', value: 'SELECTOR', repeats: ',',
@@ -25,7 +23,7 @@ export const resourceOptions = {
 /** The fields that were given. */
 export function resourceFieldsOf (
   options: { readonly [Name in keyof typeof resourceOptions]?: string | undefined }
-): Pick<ResourceFields, 'definition' | 'tags' | 'keys' | 'parent'> {
+): Partial<Pick<Resource, 'definition' | 'tags' | 'keys' | 'parent'>> {
   const { definition, tags, keys, parent } = options
   return {
     ...definition === undefined ? {} : { definition: parseJsonObject(definition) },
