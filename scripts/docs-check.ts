@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util'
 import { checkDocuments } from './docs/checks.ts'
 import { catalogueFiles, clientFiles, readShippedRoles } from './docs/code/catalogue.ts'
 import { commandTable } from './docs/code/command-table.ts'
+import { problemTable, readProblemTypes } from './docs/code/problem-table.ts'
 import { routeTables } from './docs/code/route-tables.ts'
 import { generatedPages, readDocuments } from './docs/documents.ts'
 
@@ -16,7 +17,9 @@ const root = join(import.meta.dirname, '..')
 const { values } = parseArgs({ options: { fix: { type: 'boolean', default: false } } })
 
 const roles = await readShippedRoles(root)
-const catalogue = new Map([...catalogueFiles(roles), ...clientFiles(root), commandTable(root)])
+const catalogue = new Map([
+  ...catalogueFiles(roles), ...clientFiles(root), commandTable(root), problemTable(await readProblemTypes(roles))
+])
 const textOf = (path: string): string => existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : ''
 const outdated = (): Array<[string, string]> => [...catalogue].filter(([path, text]) => textOf(path) !== text)
 

@@ -11,7 +11,6 @@ import { codeProblems, errorsProblems } from './errors.ts'
 import { metricProblems } from './metrics-page.ts'
 import { dependencyProblems, linkProblems, type Pages, pathProblems, scriptProblems } from './page-checks.ts'
 import { portProblems } from './ports.ts'
-import { checkProblemsPage, PROBLEMS_PAGE } from './problem-types.ts'
 
 /** What is wrong, one sentence each; empty when code and documents agree. */
 export function checkDocuments (
@@ -23,7 +22,6 @@ export function checkDocuments (
     ...codeProblems(tables, texts),
     ...[...made].flatMap(([path, one]) => madeProblems(path, one, pages.get(path))),
     ...metricProblems(texts, pages.get('docs/reference/metrics.md') ?? ''),
-    ...checkProblemsPage(texts, pages.get(PROBLEMS_PAGE) ?? ''),
     ...portProblems(texts, roles, pages.get('docs/reference/ports.md') ?? ''),
     ...dependencyProblems(dependencies, pages.get('docs/internals/dependencies.md') ?? ''),
     ...linkProblems(pages, path => existsSync(join(root, path))),

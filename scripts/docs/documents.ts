@@ -14,10 +14,12 @@ import { readRepository } from '../tidy/repository.ts'
 import { isTest, type Source } from '../tidy/source.ts'
 import { workspaceAt } from '../workspaces.ts'
 import { apiPage } from './api-page.ts'
+import { readProblemTypes } from './code/problem-table.ts'
 import { COMPOSE_PAGE, withDockerDifferences } from './docker-page.ts'
 import { type ErrorTable, errorsPage } from './errors.ts'
 import { metricsPage } from './metrics-page.ts'
 import type { Pages } from './page-checks.ts'
+import { problemsPage } from './problems-page.ts'
 import { printedRedirects } from './redirects.ts'
 import { kindsPage, rolesPage } from './role-pages.ts'
 
@@ -75,6 +77,7 @@ export async function generatedPages (
     ['docs/errors.md', { type: 'page', text: errorsPage(tables) }],
     ['docs/reference/role-settings.md', { type: 'page', text: rolesPage(roles) }],
     ['docs/reference/kinds.md', { type: 'page', text: kindsPage(roles) }],
+    ['docs/reference/problems.md', { type: 'page', text: problemsPage(roles, await readProblemTypes(roles)) }],
     ['docs/reference/metrics.md', { type: 'page', text: await metricsPage() }],
     ['docs/reference/api.md', { type: 'page', text: apiPage() }],
     [COMPOSE_PAGE, { type: 'page', text: withDockerDifferences(pages.get(COMPOSE_PAGE) ?? '') }],

@@ -6,11 +6,10 @@
  * Roles: all.
  */
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { underCauses } from '@hivemind/api/health'
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import t, { type Test } from 'tap'
-import { readDocuments } from '../../scripts/docs/documents.ts'
-import { problemTypes } from '../../scripts/docs/problem-types.ts'
+import { readProblemTypes } from '../../scripts/docs/code/problem-table.ts'
 import { NO_BROWSER } from '../console/browser.ts'
 import { appsUnavailable } from '../support/app-hosts.ts'
 import { Cleanup, unavailable } from '../support/cleanup.ts'
@@ -40,9 +39,12 @@ const typesOf = (cases: readonly Case[]): readonly string[] =>
 const select = (problems: readonly Raised[], wanted: string): readonly Raised[] =>
   problems.filter(({ type, object }) => wanted.includes(' ') ? `${type} ${object}`.startsWith(wanted) : type === wanted)
 
-await t.test('every type of problem in the sources has a case', async t => {
-  const { texts } = await readDocuments(join(import.meta.dirname, '..', '..'))
-  t.same(typesOf(ALL), problemTypes(texts))
+await t.test('every declared type of problem has a case', async t => {
+  const packageOf = (role: string): string =>
+    SHIPPED_ROLES.find(({ name }) => name === role)?.module.split('/')[1]?.slice('role-'.length) ?? 'agent'
+  const declared = [...await readProblemTypes(SHIPPED_ROLES)]
+    .flatMap(([role, types]) => Object.keys(types).map(type => `${packageOf(role)} ${type}`))
+  t.same(typesOf(ALL), [...new Set(declared)].sort())
   t.comment(`${typesOf(ALL).length} types, ${typesOf(ALL.filter(({ compute }) => !compute)).length} on real agents`)
 })
 

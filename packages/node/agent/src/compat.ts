@@ -9,6 +9,7 @@ import {
   type Control, errorOf as controlErrorOf, everyoneRuns, type Role, type RoleSpec, type SecretKey
 } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
+import type { ClusterProblem } from '@hivemind/role/protocol'
 import type { Entry, History } from './history/history.ts'
 
 type Members = Pick<Control, 'members'>
@@ -139,3 +140,10 @@ export function requireMuteSupport (members: readonly MemberView[]): void {
   const message = `muting needs release ${release} on all voters, and an older one runs on ${behind}`
   throw new HivemindError(controlErrorOf('HIVE_UPGRADE_PENDING', message))
 }
+
+/** The input of the call `problems` since release 0.1.5. Earlier voters ignore it. */
+export const WITH_STEPS = 'steps'
+
+/** An agent of 0.1.4 would pass the steps on to a deployer from whom it withholds the remedy. */
+export const problemsForCaller = (problems: readonly ClusterProblem[], input: unknown): readonly ClusterProblem[] =>
+  input === WITH_STEPS ? problems : problems.map(({ steps, ...problem }) => problem)

@@ -32,3 +32,5 @@ export const role = defineRole({
   metrics: () => serviceMetrics(holder.services),
   asks: asksOf(holder)
 })
+
+export { problemTypes } from './problem-types.ts'

@@ -1,5 +1,6 @@
 /** The problems and metrics of this node's services: a failing check, or a service that others cannot reach. Pure. */
 import { gauge, type Metric, type Problem } from '@hivemind/role'
+import { problem } from './problem-types.ts'
 import type { Health, Service } from './service.ts'
 
 export interface ServiceStatus {
@@ -11,24 +12,15 @@ export interface ServiceStatus {
 
 export const serviceProblems = (services: readonly ServiceStatus[], node: string): readonly Problem[] =>
   services.flatMap(({ service: { name, port, check }, health: { state, reason, since }, refusedAt }): Problem[] => {
-    const about = { object: `service/${name}`, severity: 'warning' } as const
+    const object = `service/${name}` as const
     if (state === 'failing') {
       // What a script prints may contain a secret, and problems are sent by mail.
-      const why = check?.type === 'script' ? reason.split(': ')[0] : reason
+      const why = check?.type === 'script' ? reason.split(': ')[0] ?? '' : reason
       // In this form, the reason quotes a header of the answer that hints at what the request lacks.
       const needsHeader = check?.type === 'http' && /^HTTP \d+; /.test(reason)
-      return [{
-        ...about, type: 'check-fails', since, cause: `service ${name} on ${node} fails its check: ${why}`,
-        remedy: needsHeader
-          ? 'Register it again with the headers that its clients send: --check-header "NAME: VALUE"'
-          : `Start it, or run there: hivemind service deregister ${name}`
-      }]
+      return [problem('check-fails', object, { name, node, why, needsHeader }, { since })]
     }
-    return refusedAt === null ? [] : [{
-      ...about, type: 'loopback-only',
-      cause: `service ${name} on ${node} listens on 127.0.0.1 only, and others look for it at ${refusedAt}, port ${port}`,
-      remedy: `Make the application listen on ${refusedAt} or on all addresses.`
-    }]
+    return refusedAt === null ? [] : [problem('loopback-only', object, { name, node, address: refusedAt, port })]
   })
 
 export const serviceMetrics = (services: ReadonlyArray<Omit<ServiceStatus, 'refusedAt'>>): readonly Metric[] => [

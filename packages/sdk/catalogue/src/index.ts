@@ -4,15 +4,16 @@
  *
  * `npm run docs -- --fix` writes `generated/` from the code of the roles (scripts/docs/code/catalogue.ts). Pure.
  */
+import { PROBLEM_TYPES } from './generated/problem-types.ts'
 import { SHIPPED_ROLES } from './generated/roles.ts'
-import type { ShippedRole } from './shipped-role.ts'
+import type { DeclaredProblem, ShippedRole } from './shipped-role.ts'
 
 export { applicationDeed, type Deed } from './application-deeds.ts'
 export { applicationOf } from './applications.ts'
 export { OLD_WORDS } from './compat.ts'
 export { type Operation, operatorRightsOf } from './operator-rights.ts'
 export { type CommandPermission, commandPermission, permissionText, shippedPermission } from './permissions.ts'
-export type { Property, Served, ShippedRole } from './shipped-role.ts'
+export type { DeclaredProblem, Property, Served, ShippedRole } from './shipped-role.ts'
 export { isSideIssue } from './side-issues.ts'
 export { SHIPPED_ROLES }
 
@@ -36,3 +37,7 @@ export function enableCommandOf (role: string): string | undefined {
     SHIPPED_ROLES.find(({ name }) => name === role)
   return enabled === undefined ? undefined : `hivemind role enable ${enabled.name}`
 }
+
+/** @param role - the name of a shipped role; empty for the agent */
+export const declaredProblem = (role: string, type: string): DeclaredProblem | undefined =>
+  PROBLEM_TYPES[`${role} ${type}`]

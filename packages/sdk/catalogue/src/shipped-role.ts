@@ -1,5 +1,9 @@
 /** An entry of the catalogue. */
 import type { AskPermission, RoleCommands } from '@hivemind/api'
+import type { ProblemTraits, ProblemType } from '@hivemind/base'
+
+/** What voters know about a type of problem, whatever a report says. */
+export type DeclaredProblem = ProblemTraits & Pick<ProblemType, 'about' | 'reporter'>
 
 /** A setting of a role, or a field of a kind. */
 export interface Property {

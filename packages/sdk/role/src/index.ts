@@ -1,8 +1,10 @@
 /** `@hivemind/role`: what the author of a role imports. `selectorIn` is the name of `parseSelector` in 0.1.0. */
 export {
-  type ColumnNames, coversApp, coversHost, decodeText, didYouMean, type HostPort, ipFamily, isGranted, NAMES,
-  parseDuration, parseHost, parseHostPort, parseSelector, parseSelector as selectorIn, parseSize, parseTable,
-  type ScopeGrant, type Selector, selects, type Table, type TableRow, type Tags, type TokenScope, withPort
+  type ColumnNames, type CommandWords, coversApp, coversHost, decodeText, defineProblem, didYouMean, type HostPort,
+  hivemind, ipFamily, isGranted, NAMES, type ProblemFactory, type ProblemType, parseDuration, parseHost,
+  parseHostPort, parseSelector, parseSelector as selectorIn, parseSize, parseTable, problemFactory,
+  type RaisedProblem, remedyText, type ScopeGrant, type Selector, type Severity, type Step, selects, shellLine, step,
+  type Table, type TableRow, type Tags, type TokenScope, withPort
 } from '@hivemind/base'
 export type { ActionContext, Context } from './context/context.ts'
 export type { JoinTokenOptions, Membership, NewJoinToken, RoleOnNode } from './context/membership.ts'
@@ -27,7 +29,7 @@ export { type NeedsOfRoles, portProblem, type RolePort, type SystemPackages } fr
 export { type AskPermission, type AskRight, permissionOf } from './manifest/permissions.ts'
 export type { ProcessInput } from './manifest/process-template.ts'
 export { counter, type Distribution, gauge, histogram, type Labels, type Metric } from './monitoring/metrics.ts'
-export type { Problem, Severity } from './monitoring/problems.ts'
+export type { Problem } from './monitoring/problems.ts'
 export { ADMISSION, type Admission, type AdmissionInput } from './protocol/admission.ts'
 export { steadyNow } from './protocol/agent-clock.ts'
 export { type MissingFacts, missing } from './state/missing-facts.ts'

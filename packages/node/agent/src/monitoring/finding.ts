@@ -9,7 +9,7 @@ import type { ClusterProblem } from '@hivemind/role/protocol'
 export interface Finding extends Omit<NodeProblem, 'since'> {
   readonly since?: number | undefined
   /** How long the finding must last to become a problem; by default `BEGIN_MS`. */
-  readonly afterMs?: number
+  readonly afterMs?: number | undefined
 }
 
 /** A problem as one node reports it. */

@@ -17,6 +17,7 @@ import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/rol
 import { replaceFileSync } from '@hivemind/system'
 import type { Wal } from '@hivemind/wal'
 import { draftOf } from '../calls/drafts.ts'
+import { problemsForCaller, WITH_STEPS } from '../compat.ts'
 import type { RefusedCopy } from '../copies/copy-guard.ts'
 import type { Rollback } from '../copies/disk-stamp.ts'
 import { WRITE_MS } from '../secrets/writes.ts'
@@ -100,7 +101,9 @@ export class Monitor {
     })
     this.#host = new HostWatch(options)
     const known = async (): Promise<readonly ClusterProblem[]> => await this.knownProblems()
-    options.calls.handle('problems', async function * () { yield * chunksOf(await known(), CHUNK.problems) })
+    options.calls.handle('problems', async function * (input) {
+      yield * chunksOf(problemsForCaller(await known(), input), CHUNK.problems)
+    })
     options.calls.handle('metrics', async function * () {
       yield * chunksOf(await options.exposition(), CHUNK.characters)
     })
@@ -303,7 +306,7 @@ export class Monitor {
     const { signal } = ended
     const answers = voters.map(async (id, at) => {
       if (at > 0) await delay(at * HEDGE_MS, null, { signal })
-      return (await collect(calls.call(id, 'problems', null, signal))).flat() as ClusterProblem[]
+      return (await collect(calls.call(id, 'problems', WITH_STEPS, signal))).flat() as ClusterProblem[]
     })
     return await Promise.race([Promise.any(answers), delay(waitMs, null, { signal })])
       .catch(() => null).finally(() => ended.abort())

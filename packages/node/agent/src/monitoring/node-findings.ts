@@ -5,6 +5,7 @@ import { factsOf } from '@hivemind/feed'
 import { forgingRelays, type Kernel, unreachedLeader } from '@hivemind/kernel'
 import { readStatus } from '../processes/process-status.ts'
 import type { Finding } from './finding.ts'
+import { finding } from './problem-types/index.ts'
 
 /** Where the HTTPS port listens, and why it is closed; `problem` is empty while it is open. */
 export interface HttpsState { readonly listen: string, readonly certificate: string, readonly problem: string }
@@ -51,12 +52,9 @@ export function relayFindings (kernel: Kernel): readonly Finding[] {
 export function cutOffFindings (kernel: Kernel): readonly Finding[] {
   const { name, pull, control, phase } = kernel
   const leader = unreachedLeader(kernel)
-  return leader === null || pull === null || phase !== 'member' ? [] : [{
-    role: '', type: 'relayed', object: `node/${name}`, severity: 'warning',
-    cause: `${name} does not reach the leader ${leader}, and gets the log through ` +
-      `${control.members.get(pull.from)?.name ?? pull.from}: it cannot write`,
-    remedy: `Repair the network between ${name} and the voters. Until then, make changes on another node`
-  }]
+  if (leader === null || pull === null || phase !== 'member') return []
+  const relay = control.members.get(pull.from)?.name ?? pull.from
+  return [finding('relayed', `node/${name}`, { node: name, leader, relay })]
 }
 
 export function processFindings ({ control, feed, self }: Kernel): readonly Finding[] {

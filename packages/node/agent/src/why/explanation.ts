@@ -42,9 +42,17 @@ export async function explain (subject: Subject, sources: Sources): Promise<Expl
 function causesOf (suspects: readonly Suspect[]): Cause[] {
   const alike = Map.groupBy(suspects, ({ type }) => type)
   return suspects.filter(one => alike.get(one.type)?.slice(0, SHOWN_MAX.alike).includes(one))
-    .slice(0, SHOWN_MAX.causes).map(({ object, type, severity, cause, remedy, since, nodes, nodeCount, path }) => ({
-      object, type, severity, cause, remedy, ...since !== undefined && { since: timeText(since) },
-      ...nodes !== undefined && { nodes: [...nodes], nodeCount }, path: [...path]
+    .slice(0, SHOWN_MAX.causes)
+    .map(({ object, type, severity, cause, remedy, steps, since, nodes, nodeCount, path }) => ({
+      object,
+      type,
+      severity,
+      cause,
+      remedy,
+      ...(steps && { steps }),
+      ...(since !== undefined && { since: timeText(since) }),
+      ...(nodes !== undefined && { nodes: [...nodes], nodeCount }),
+      path: [...path]
     }))
 }
 

@@ -2,12 +2,12 @@
  * The members of `context` that read from the agent: `refresh`, `silentMs`, `addresses`, `history`, `problems` and
  * `backup`. Each sends one request, whose name is a constant here. context.ts describes them for authors.
  */
-import { HivemindError, NAMES } from '@hivemind/base'
+import { HivemindError, NAMES, type Severity } from '@hivemind/base'
 import * as z from 'zod'
 import { errorFrom } from '../errors.ts'
 import type { Manifest } from '../manifest/manifest.ts'
 import { named } from '../manifest/named.ts'
-import type { Problem, Severity } from '../monitoring/problems.ts'
+import type { Problem } from '../monitoring/problems.ts'
 import { addressesOf } from '../state/services.ts'
 import type { MemberRow } from '../state/state.ts'
 
@@ -71,7 +71,7 @@ export const makeEventHistory = (
   throw new HivemindError(errorFrom('HIVE_ROLE_UNDECLARED', message))
 }
 
-export interface ClusterProblem extends Problem {
+export interface ClusterProblem extends Omit<Problem, 'afterMs'> {
   /** The role that reports it; empty for a problem that an agent has found. */
   readonly role: string
   readonly since: number

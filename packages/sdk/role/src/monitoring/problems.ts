@@ -1,42 +1,24 @@
 /**
  * Problems: what a role finds wrong with the things that it manages. `hivemind problems` lists them.
  *
- * `cause` and `remedy` are cut at 400 characters. While a role does not answer, its last problems stay listed.
+ * This file checks and limits them where they pass between processes and nodes.
  */
+import { type ProblemFields, remedyText, type Step } from '@hivemind/base'
 import * as z from 'zod'
 import { describeIssue } from '../manifest/manifest.ts'
 
 /** Worst first. */
 const SEVERITIES = ['critical', 'warning', 'info'] as const
-/** `critical`: users are affected. `warning`: they will be. `info`: worth a notice, and the cluster is healthy. */
-export type Severity = typeof SEVERITIES[number]
 
-/** Its type and object identify it: equal ones of several nodes are shown as one. */
-export interface Problem {
-  /** A word for alert rules, such as `no-instance`. */
-  readonly type: string
-  /** What it is about, such as `route/shop`. It becomes a label of a metric, so it must not name a user. */
-  readonly object: string
-  readonly severity: Severity
-  /** What is wrong, and why. It should stay the same while the problem lasts. */
-  readonly cause: string
-  /** What to do, with the command if there is one. */
-  readonly remedy: string
+export interface Problem extends ProblemFields {
   /** When it began, as a Date or in milliseconds since 1970; by default when it was first reported. */
   readonly since?: Date | number
-  /**
-   * Objects whose problem would explain this one, which is then shown under it; the first eight count. Name a node, as
-   * `node/NAME`, only if its absence is the reason: while that node is drained, this problem sends no notices.
-   */
-  readonly dependsOn?: readonly string[] | undefined
-  /** It is about security or backups, so only an admin may mute it. */
-  readonly adminOnly?: boolean | undefined
-  /** Settings may cause it on purpose, as when they withdraw a permission, so it stops no update of the role. */
-  readonly followsSettings?: boolean | undefined
 }
 
 /** Longer texts are cut. */
 const PROBLEM_TEXT_MAX = 400
+/** The characters of a remedy's steps as JSON. All problems of a role must fit into one line to its agent. */
+const STEPS_SIZE_MAX = 3_000
 const OBJECT_MAX = 160
 const DEPENDENCIES_MAX = 8
 /** How many problems of a role on one node are listed, worst first. The others are only counted. */
@@ -54,8 +36,24 @@ const line = (max: number) => z.string().min(1).transform(text => oneLine(text, 
 const time = z.union([z.date(), z.number()]).transform(given => Math.round(Number(given)))
   .pipe(z.number().min(0).max(TIME_MS_MAX))
 
+const MORE_STEPS: Step = { text: 'More steps follow when these are done.' }
+
+/** The first steps that fit. A step is never cut, because half a command may do something else than the whole. */
+function fitting (steps: readonly Step[]): readonly Step[] {
+  let size = 0
+  const excess = steps.findIndex(one => {
+    size += JSON.stringify(one).length
+    return size > STEPS_SIZE_MAX
+  })
+  return excess < 0 ? steps : excess === 0 ? [] : [...steps.slice(0, excess), MORE_STEPS]
+}
+
+/** A terminal would act on a control character in a pasted command. */
+const word = z.string().regex(/^\P{C}*$/u)
+const step = z.object({ text: line(STEPS_SIZE_MAX), command: z.array(word).min(1).optional() })
+
 /** A problem as it travels between processes and nodes. */
-const problem = z.object({
+const fields = z.object({
   type: z.string().regex(/^[a-z][a-z0-9-]{0,47}$/, 'expected a word of lower-case letters, digits and dashes'),
   object: line(OBJECT_MAX),
   severity: z.enum(SEVERITIES),
@@ -63,8 +61,20 @@ const problem = z.object({
   remedy: line(PROBLEM_TEXT_MAX),
   since: time.optional(),
   dependsOn: z.array(line(OBJECT_MAX)).transform((all): readonly string[] => all.slice(0, DEPENDENCIES_MAX)).optional(),
-  adminOnly: z.boolean().optional()
+  adminOnly: z.boolean().optional(),
+  // A role may have used these names for fields of its own, so another form does not make its problem invalid.
+  steps: z.array(step).transform(fitting).catch([]).optional(),
+  impact: z.enum(['outage', 'aside']).optional().catch(undefined),
+  hidesOthers: z.boolean().optional().catch(undefined)
 })
+
+/** Steps take the place of the remedy, so that the two cannot disagree. */
+function withWholeRemedy<Read extends z.output<typeof fields>> (read: Read): Read {
+  const { steps = [], ...plain } = read
+  return steps.length === 0 ? plain as Read : { ...read, remedy: remedyText(steps) }
+}
+
+const problem = fields.extend({ afterMs: z.number().min(0).optional().catch(undefined) }).transform(withWholeRemedy)
 export type CheckedProblem = z.output<typeof problem>
 
 /** For the agent: what a role process has sent, and what another node has published. Both throw when it is invalid. */
@@ -73,7 +83,8 @@ export const parseProblems = (sent: unknown): readonly CheckedProblem[] =>
 export const parseNodeProblems = (published: unknown): Array<CheckedProblem & { role: string, since: number }> =>
   nodeProblems.parse(published)
 
-const nodeProblems = z.array(problem.extend({ role: z.string().regex(/^[a-z0-9-]{0,63}$/), since: time }))
+const nodeProblems =
+  z.array(fields.extend({ role: z.string().regex(/^[a-z0-9-]{0,63}$/), since: time }).transform(withWholeRemedy))
 
 const bySeverity = (one: Pick<Problem, 'severity'>, other: Pick<Problem, 'severity'>): number =>
   SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity)

@@ -1,8 +1,8 @@
 /** What a role reports as problems and metrics is checked, and bounded. */
 import t from 'tap'
-import { counter, gauge, histogram } from '../../src/index.ts'
+import { counter, gauge, histogram, hivemind, remedyText, step } from '../../src/index.ts'
 import { readMetrics } from '../../src/monitoring/metrics.ts'
-import { readProblems } from '../../src/monitoring/problems.ts'
+import { parseNodeProblems, readProblems } from '../../src/monitoring/problems.ts'
 
 const PROBLEM = { type: 'leak', object: 'pump/a', severity: 'warning', cause: 'it leaks', remedy: 'Close it.' }
 
@@ -17,6 +17,28 @@ t.test('texts become one short line, and problems beyond the limit are counted',
     [{ cause: /^a bc{394}\.\.\.$/, since: 7 }])
   const many = readProblems('x', [...Array(150).fill(PROBLEM), { ...PROBLEM, severity: 'critical' }])
   t.match([many.length, many[0], many.at(-1)], [101, { severity: 'critical' }, { cause: /51 more problems/ }])
+})
+
+const restores = (count: number) => Array.from({ length: count }, (_, at) =>
+  step('Restore it: ', hivemind`volume restore data-${at}`, '.'))
+
+t.test('a long remedy of steps reaches a voter whole', async t => {
+  const steps = restores(12)
+  const [read] = readProblems('x', [{ ...PROBLEM, steps, afterMs: 0 }])
+  t.equal(read?.afterMs, 0)
+  t.strictSame(parseNodeProblems([{ ...read, role: 'x', since: 1 }]),
+    [{ ...PROBLEM, role: 'x', since: 1, steps, remedy: remedyText(steps) }])
+})
+
+t.test('steps beyond the limit are left out whole, and only once', async t => {
+  const read = readProblems('x', [{ ...PROBLEM, steps: restores(100) }])
+  t.match(read[0]?.remedy, /restore data-\d\d\. More steps follow when these are done\.$/)
+  t.strictSame(readProblems('x', read), read)
+})
+
+t.test('a problem with unusable steps keeps its plain remedy', async t => {
+  for (const steps of [3, [], [step('Run ', ['a\nb'])], [step('a'.repeat(4_000))]])
+    t.strictSame(readProblems('x', [{ ...PROBLEM, steps }]), [PROBLEM])
 })
 
 t.test('metrics with a label for users, or with an invalid name, are refused', async t => {

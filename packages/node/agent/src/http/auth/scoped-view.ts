@@ -2,7 +2,7 @@
  * The cluster as a deployer's token sees it: only its own applications. Handlers compute their answers from this view,
  * and do not filter finished ones, so that no count, order or suggestion tells of anything else.
  */
-import { coversApp, type TokenScope } from '@hivemind/base'
+import { coversApp, hivemind, remedyText, step, type TokenScope } from '@hivemind/base'
 import { applicationOf, SHIPPED_ROLES } from '@hivemind/catalogue'
 import { dependenciesOf } from '@hivemind/catalogue/dependencies'
 import type { Resource } from '@hivemind/control'
@@ -12,8 +12,9 @@ import type { EndedEpisode } from '../../monitoring/problem-history.ts'
 import type { Applied } from '../../status/local-node.ts'
 import { objectOf } from '../../why/graph.ts'
 
+const ASK_ADMIN = [step('Ask an admin to run: ', hivemind`problems`)]
 /** The errors of backups have the address of the repository. */
-const WITHHELD = { cause: 'its details are not shown to this token', remedy: 'Ask an admin to run: hivemind problems' }
+const WITHHELD = { cause: 'its details are not shown to this token', remedy: remedyText(ASK_ADMIN), steps: ASK_ADMIN }
 const isWithheld = (role: string): boolean =>
   SHIPPED_ROLES.some(({ name, monitoring }) => name === role && monitoring?.adminOnly === true)
 

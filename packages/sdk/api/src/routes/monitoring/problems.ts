@@ -11,6 +11,12 @@ const problemRef = z.strictObject({ role: z.string().max(63), type: z.string().m
 const severity = z.enum(['critical', 'warning', 'info'])
 const identity = z.object({ role: z.string(), type: z.string(), object: z.string() })
 
+const step = z.object({
+  text: z.string().meta({ description: 'Includes the command.' }),
+  command: z.array(z.string()).readonly().optional()
+    .meta({ description: 'Its words, beginning with the program. A word in capitals stands for a value.' })
+})
+
 export const clusterProblem = z
   .object({
     role: z.string().meta({ description: 'The role that reports it; empty if an agent has found it.' }),
@@ -19,6 +25,10 @@ export const clusterProblem = z
     severity,
     cause: z.string(),
     remedy: z.string(),
+    steps: z.array(step).readonly().optional().meta({ description: 'The remedy in parts, if its type is declared.' }),
+    impact: z.enum(['outage', 'aside']).optional()
+      .meta({ description: 'outage: its node or role does not work. aside: it is never why something else fails.' }),
+    hidesOthers: z.boolean().optional().meta({ description: 'Other problems of its object may be unlisted.' }),
     since: time,
     nodes: z.array(z.string())
       .meta({ description: 'Nodes that report it, at most 16; none if it follows from the log.' }),

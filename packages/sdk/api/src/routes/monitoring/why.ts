@@ -18,7 +18,7 @@ const story = z.object({
 }).meta({ id: 'Story' })
 export type Story = z.output<typeof story>
 
-const cause = clusterProblem.pick({ object: true, severity: true, cause: true, remedy: true }).extend({
+const cause = clusterProblem.pick({ object: true, severity: true, cause: true, remedy: true, steps: true }).extend({
   type: z.string().meta({ description: 'That of a problem; or missing, halted or silent for a state that is none.' }),
   since: time.optional(),
   nodes: clusterProblem.shape.nodes.optional(),

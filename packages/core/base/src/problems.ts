@@ -1,0 +1,138 @@
+/**
+ * How a type of problem is declared and raised, and the steps of its remedy. The agent and each shipped role have a
+ * table of declarations, from which the reference and the voters' catalogue are generated.
+ *
+ * Pure, and without imports, because a browser loads it too.
+ */
+
+/** `critical`: users are affected. `warning`: they will be. `info`: worth a notice, and the cluster is healthy. */
+export type Severity = 'critical' | 'warning' | 'info'
+
+/** The words of a command, beginning with its program. A word in capitals stands for a value that the user chooses. */
+export type CommandWords = readonly string[]
+
+/** A part of a remedy. */
+export interface Step {
+  /** Includes the command, so it can be shown alone. */
+  readonly text: string
+  readonly command?: CommandWords | undefined
+}
+
+/** A line that a POSIX shell splits into these words, whatever they contain. Zsh expands a first `=`. */
+export const shellLine = (words: CommandWords): string =>
+  words.map(word => /^(?!=)[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`).join(' ')
+
+/**
+ * The tag for a command of ours. Only the spaces of the template divide words, so a value cannot add any. A list gives
+ * a word for each item, and repeats the option that stands before it.
+ */
+export function hivemind (
+  template: readonly string[], ...values: ReadonlyArray<string | number | readonly string[]>
+): CommandWords {
+  const [words, left] = [['hivemind'], [...values]]
+  let previous = ''
+  for (const word of template.join('\0').trim().split(/\s+/)) {
+    const [list] = left
+    if (word === '\0' && typeof list === 'object') {
+      const option = /^--[\w-]+$/.test(previous) ? words.splice(-1) : []
+      words.push(...list.flatMap(item => [...option, item]))
+      left.shift()
+    } else words.push(word.replaceAll('\0', () => String(left.shift())))
+    previous = word
+  }
+  return words
+}
+
+/** A step whose text has the command between `before` and `after`. */
+export const step = (before: string, command?: CommandWords, after = ''): Step =>
+  command === undefined ? { text: before + after } : { text: before + shellLine(command) + after, command }
+
+export const remedyText = (steps: readonly Step[]): string => steps.map(({ text }) => text).join(' ')
+
+/** What holds for all problems of a type. */
+export interface ProblemTraits {
+  /**
+   * `outage`: a node or role does not work at all. `aside`: it concerns a copy, or a date to come, and so is never why
+   * something else fails. Any other problem impairs its object.
+   */
+  readonly impact?: 'outage' | 'aside' | undefined
+  /** While it lasts, other problems of its node, role or cluster may last without being listed. */
+  readonly hidesOthers?: boolean | undefined
+  /** It is about security or backups, so only an admin may mute it. */
+  readonly adminOnly?: boolean | undefined
+}
+
+/** Its type and object identify it: equal ones of several nodes are shown as one. */
+export interface ProblemFields extends ProblemTraits {
+  /** A word for alert rules, such as `no-instance`. */
+  readonly type: string
+  /** What it is about, such as `route/shop`. It becomes a label of a metric, so it must not name a user. */
+  readonly object: string
+  readonly severity: Severity
+  /** What is wrong, and why. It should stay the same while the problem lasts. */
+  readonly cause: string
+  /** What to do, with the command if there is one. If there are steps, their texts take its place. */
+  readonly remedy: string
+  readonly steps?: readonly Step[] | undefined
+  /** How long it must last to be listed; by default ten seconds. */
+  readonly afterMs?: number | undefined
+  /**
+   * Objects whose problem would explain this one, which is then shown under it; the first eight count. Name a node, as
+   * `node/NAME`, only if its absence is the reason: while that node is drained, this problem sends no notices.
+   */
+  readonly dependsOn?: readonly string[] | undefined
+  /** Settings may cause it on purpose, as when they withdraw a permission, so it stops no update of the role. */
+  readonly followsSettings?: boolean | undefined
+}
+
+/** The declaration of a type. The parameter of `cause` gives the type of the arguments. */
+export interface ProblemType<Args = never, Kind extends string = string>
+  extends ProblemTraits, Pick<ProblemFields, 'afterMs' | 'followsSettings'> {
+  /** The kinds of its objects: `route` for `route/shop`. */
+  readonly about: readonly Kind[]
+  /**
+   * Whom the voters believe besides each other: a node about itself and its roles, or nobody. Only the agent's types
+   * have this, because a role's problems always come from its holders.
+   */
+  readonly reporter?: 'own-node' | 'voter'
+  /** For a reference page, in Markdown: what it means, and what helps in general. */
+  readonly meaning: string
+  readonly advice?: string
+  /** If the severity varies, `rule` tells the reference how. */
+  readonly severity: Severity | { readonly rule: string, readonly of: (args: NoInfer<Args>) => Severity }
+  readonly cause: (args: Args) => string
+  readonly remedy: (args: NoInfer<Args>) => readonly Step[]
+}
+
+export type ProblemTypes = Readonly<Record<string, ProblemType>>
+
+export const defineProblem = <Args, const Kind extends string>(
+  type: ProblemType<Args, Kind>
+): NoInfer<ProblemType<Args, Kind>> => type
+
+/** What only the place that raises a problem knows. It overrides the declaration. */
+interface Circumstances extends Pick<ProblemFields, 'dependsOn' | 'afterMs' | 'followsSettings'> {
+  readonly since?: number | undefined
+}
+
+export interface RaisedProblem extends ProblemFields {
+  readonly since?: number
+  readonly steps: readonly Step[]
+}
+
+export type ProblemFactory<Types extends ProblemTypes, Result = RaisedProblem> = <Type extends keyof Types & string>(
+  type: Type, object: `${Types[Type]['about'][number]}${'' | `/${string}`}`,
+  args: Parameters<Types[Type]['cause']>[0], circumstances?: Circumstances
+) => Result
+
+/** @returns the function that makes the problems of these types, and of no others */
+export const problemFactory = <Types extends ProblemTypes>(types: Types): ProblemFactory<Types> =>
+  (type, object, args, circumstances = {}) => {
+    const { about, reporter, meaning, advice, severity, cause, remedy, ...traits } = types[type] as ProblemType<unknown>
+    const given = Object.fromEntries(Object.entries(circumstances).filter(([, value]) => value !== undefined))
+    const steps = remedy(args)
+    return {
+      type, object, severity: typeof severity === 'string' ? severity : severity.of(args), cause: cause(args),
+      remedy: remedyText(steps), steps, ...traits, ...given
+    }
+  }

@@ -1,0 +1,45 @@
+/** Declared types of problems, and the commands in their steps. */
+import t from 'tap'
+import { defineProblem, hivemind, problemFactory, step } from '../src/problems.ts'
+
+const problem = problemFactory({
+  leak: defineProblem({
+    about: ['pump'], impact: 'aside', afterMs: 5, meaning: 'A pump leaks.',
+    severity: { rule: 'critical from ten litres', of: ({ litres }) => litres < 10 ? 'warning' : 'critical' },
+    cause: ({ litres }: { name: string, litres: number }) => `it has lost ${litres} litres`,
+    remedy: ({ name }) => [step('Stop it (', hivemind`pump stop ${name}`, ').'), step('Then seal it.')]
+  })
+})
+const ARGS = { name: 'a', litres: 10 }
+
+t.test('a problem has the texts and traits of its declaration', async t => {
+  t.strictSame(problem('leak', 'pump/a', ARGS, { since: 7, afterMs: undefined }), {
+    type: 'leak', object: 'pump/a', severity: 'critical', cause: 'it has lost 10 litres', impact: 'aside', afterMs: 5,
+    since: 7, remedy: 'Stop it (hivemind pump stop a). Then seal it.',
+    steps: [
+      { text: 'Stop it (hivemind pump stop a).', command: ['hivemind', 'pump', 'stop', 'a'] }, { text: 'Then seal it.' }
+    ]
+  })
+})
+
+t.test('a wrong type, object or argument does not compile', async t => {
+  // @ts-expect-error The type is misspelt.
+  t.throws(() => problem('leek', 'pump/a', ARGS), TypeError)
+  // @ts-expect-error The type is not about nodes.
+  problem('leak', 'node/a', ARGS)
+  // @ts-expect-error An argument is missing.
+  problem('leak', 'pump/a', { name: 'a' })
+})
+
+t.test('a value stays within its word, and is quoted in the text', async t => {
+  t.strictSame(step('Run ', hivemind`pump tag ${"a'; $&"} size=${2}`), {
+    text: String.raw`Run hivemind pump tag 'a'\''; $&' size=2`, command: ['hivemind', 'pump', 'tag', "a'; $&", 'size=2']
+  })
+})
+
+t.test('a list gives a word for each item, and repeats its option', async t => {
+  t.strictSame(
+    hivemind`stop ${['a', 'b']} --but ${[]} --on ${['c', 'd']}`,
+    ['hivemind', 'stop', 'a', 'b', '--on', 'c', '--on', 'd']
+  )
+})
