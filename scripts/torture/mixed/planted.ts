@@ -41,7 +41,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [{
   steps: ['restart db', 'wait 5']
 }, {
   law: 7, id: 'role-deployer-new-route-open', bug: 'a new path of a site does not inherit its password',
-  file: 'access/release-access.ts', text: 'this.#fromOthers(service, ingress)', becomes: '{ access: OPEN_ACCESS }',
+  file: 'rollout/resources/release-access.ts', text: 'this.#fromOthers(service, ingress)',
+  becomes: '{ access: OPEN_ACCESS }',
   steps: ['close', 'apply paths']
 }]
 
