@@ -1,5 +1,6 @@
 /** What the plan of an order says about volumes whose data is out of reach, or is about to be passed over. Pure. */
 import { adviceText, type DataSources, recoveryAdvice, restoreCommand } from '@hivemind/contracts'
+import { shellLine } from '@hivemind/role'
 import { supportsProtectedVolumes } from '../compat.ts'
 import { removalRemedy } from '../rollout/problems.ts'
 import { needsRestore } from '../rollout/resources/restores.ts'
@@ -44,7 +45,8 @@ function emptyStartWarnings (volume: DataSources): readonly string[] {
   const advice = kept.length === 0 ? undefined : recoveryAdvice([volume])
   const found = `the volume ${name} begins empty, although it has`
   if (advice !== undefined) return [`${found} a kept disk, which can return only before that. ${advice.remedy}`]
-  return backup === undefined ? [] : [`${found} a backup. To use that: ${restoreCommand([volume])} --at ${backup.name}`]
+  if (backup === undefined) return []
+  return [`${found} a backup. To use that: ${shellLine(restoreCommand([volume]))} --at ${backup.name}`]
 }
 
 /** A replica with volumes is removed only when it has certainly stopped, so waiting does not end such a removal. */

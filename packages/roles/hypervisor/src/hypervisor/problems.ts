@@ -1,7 +1,7 @@
 /** What fails on this node: its guests, their disks and networks, and its storages. Pure. */
 
 import { applicationOfVolume, hasDisks, restoreCommand, volumeStateOf } from '@hivemind/contracts'
-import type { Problem } from '@hivemind/role'
+import { type Problem, shellLine } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
 import { isStandby, isVolume, type Replica, type Vm, type Volume } from '../shared/vm.ts'
@@ -54,7 +54,7 @@ export function memoryKillProblem (
 /** A restore whose backup is damaged never ends by itself. @param name - of the resource that it would replace */
 function restoreRemedy (vm: Vm, name: string): string {
   const way = isVolume(vm)
-    ? `: ${restoreCommand([{ name: volumeNameOf({ name }), app: applicationOfVolume(vm) }])} --cancel.`
+    ? `: ${shellLine(restoreCommand([{ name: volumeNameOf({ name }), app: applicationOfVolume(vm) }]))} --cancel.`
     : ', repeat its command with --cancel.'
   return `The restore is tried further, and a new one takes its place. To give it up${way}`
 }
@@ -147,7 +147,7 @@ export const deletedDiskProblem = (
 export const emptiedVolumeProblem = (vm: Vm, node: string, volume: Volume): Problem => ({
   type: 'disk-deleted', object: `vm/${vm.name}`, severity: 'critical',
   cause: `${titleOf(vm)} on ${node}: ${titleOf(volume)} has lost the directory of its files`,
-  remedy: `A restart does not help, so ${restoreAdvice(volume)}`
+  remedy: `A restart does not help, so ${restoreAdvice(volume).text}`
 })
 
 /** A node need not have every driver, so only those of running guests count. @param failures - by driver */

@@ -4,7 +4,7 @@
  */
 
 import { type Membership, volumeStateOf } from '@hivemind/contracts'
-import type { Problem } from '@hivemind/role'
+import { type Problem, remedyText } from '@hivemind/role'
 import { showCommand, titleOf } from '../shared/advice.ts'
 import { hasNode, type Vm } from '../shared/vm.ts'
 import { adviceFor } from './cluster/data-sources.ts'
@@ -95,7 +95,7 @@ function remedyFor (vm: Vm, code: Reason['code'], view: PlacementView, now: numb
   const advice = vm.type === 'volume' && vm.copy === undefined && isOutOfReach ? adviceFor(vm, view, now) : undefined
   if (advice !== undefined) return advice.remedy
   const stranded = strandedRemedy(vm, view)
-  if (stranded !== undefined) return stranded
+  if (stranded !== undefined) return remedyText(stranded)
   if (host?.reachable === false) return `Bring ${host.name} back. For its state: ${showCommand(vm)}`
   return vm.type === 'replica' || vm.type === 'volume'
     ? `See its state: ${showCommand(vm)}`

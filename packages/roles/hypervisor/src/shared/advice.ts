@@ -3,6 +3,7 @@
  * application and a volume by its own name, and most `vm` commands refuse both. Pure.
  */
 import { applicationOfVolume, permits, restoreCommand, type VolumeIdentifier } from '@hivemind/contracts'
+import { type Step, step } from '@hivemind/role'
 import type { Vm, Volume } from './vm.ts'
 
 type Named = Pick<Vm, 'name' | 'replica'> & { readonly volumeName?: string }
@@ -35,9 +36,9 @@ export const identifierOf = (volume: Volume): VolumeIdentifier =>
  * A node's advice for a volume whose files are lost. A node sees no backups, so it goes by the schedule. The restore
  * itself warns if newer data exists.
  */
-export function restoreAdvice (volume: Volume): string {
+export function restoreAdvice (volume: Volume): Step {
   const named = [identifierOf(volume)]
   return volume.backup === undefined
-    ? `begin again without its data: ${restoreCommand(named, named)}`
-    : `restore it: ${restoreCommand(named)}`
+    ? step('begin again without its data: ', restoreCommand(named, named))
+    : step('restore it: ', restoreCommand(named))
 }

@@ -3,13 +3,16 @@
  * and `volume restore` all print this advice, so they cannot send a user to each other. It does not depend on the
  * state of an application, and neither do the commands that it names. Pure.
  */
+import { type CommandWords, hivemind, remedyText, type Step, step } from '@hivemind/base'
 import { APPLICATION_TAG, volumeResourceName } from '../guests/replica.ts'
 import type { BackupCopy, DataSources, KeptDisk, StandbyCopy, VolumeIdentifier } from './data-sources.ts'
 
 export interface RecoveryAdvice {
   /** A clause that says where the data was. */
   readonly cause: string
-  /** Sentences whose commands are to be typed in their order. */
+  /** Their commands are to be typed in this order. */
+  readonly steps: readonly Step[]
+  /** The text of the steps. */
   readonly remedy: string
 }
 
@@ -21,7 +24,13 @@ type Way = { readonly volume: DataSources } & (
 )
 
 const keyOf = ({ name, app }: VolumeIdentifier): string => app === undefined ? name : name.slice(`${app}_`.length)
-const sentence = (clause: string): string => clause.charAt(0).toUpperCase() + clause.slice(1)
+const capitalize = (steps: readonly Step[]): readonly Step[] =>
+  steps.map((one, index) => index > 0 ? one : { ...one, text: one.text.charAt(0).toUpperCase() + one.text.slice(1) })
+
+/** Make steps part of a longer sentence, with a text before the first one and a text after the last one. */
+export const encloseSteps = (before: string, steps: readonly Step[], after = ''): readonly Step[] => steps.map(
+  (one, index) => ({ ...one, text: (index === 0 ? before : '') + one.text + (index === steps.length - 1 ? after : '') })
+)
 
 export const needsRecovery = ({ disk }: DataSources): boolean => disk.state !== 'intact' && disk.state !== 'blank'
 
@@ -29,24 +38,44 @@ export const hasOtherSource = ({ kept, standby, backup }: DataSources): boolean 
   kept.length > 0 || standby !== undefined || backup !== undefined
 
 /** @param volumes - of one application, or all of none. Without `--volume`, its others would go back too. */
-export function restoreCommand (volumes: readonly VolumeIdentifier[], empty: readonly VolumeIdentifier[] = []): string {
+export function restoreCommand (
+  volumes: readonly VolumeIdentifier[], empty: readonly VolumeIdentifier[] = []
+): CommandWords {
   const [app, keys] = [volumes[0]?.app, volumes.map(keyOf)]
-  const command = app === undefined ? `volume restore ${keys.join(' ')}` : `app restore ${app} --volume ${keys.join()}`
-  return `hivemind ${command}${empty.map(one => ` --empty ${keyOf(one)}`).join('')}`
+  return app === undefined
+    ? hivemind`volume restore ${keys} --empty ${empty.map(keyOf)}`
+    : hivemind`app restore ${app} --volume ${keys.join()} --empty ${empty.map(keyOf)}`
+}
+
+export function cancelRestoreCommand (volumes: readonly VolumeIdentifier[]): CommandWords {
+  const [app, keys] = [volumes[0]?.app, volumes.map(keyOf)]
+  return app === undefined
+    ? hivemind`volume restore ${keys} --cancel`
+    : hivemind`app restore ${app} --volume ${keys.join()} --cancel`
+}
+
+function undoRestoreCommand (volumes: readonly VolumeIdentifier[]): CommandWords {
+  const [app, keys] = [volumes[0]?.app, volumes.map(keyOf)]
+  return app === undefined
+    ? hivemind`volume restore ${keys} --undo`
+    : hivemind`app restore ${app} --volume ${keys.join()} --undo`
 }
 
 /**
- * @param afterForce - if the containers cannot run beside the standby, the sentence that says how to go on from there
+ * @param afterForce - if the containers cannot run beside the standby, how to go on from there
  * @returns undefined if all these volumes can be used as they are
  */
-export function recoveryAdvice (volumes: readonly DataSources[], afterForce?: string): RecoveryAdvice | undefined {
+export function recoveryAdvice (
+  volumes: readonly DataSources[], afterForce?: readonly Step[]
+): RecoveryAdvice | undefined {
   const needy = volumes.filter(needsRecovery)
   if (needy.length === 0) return undefined
   const causes = [...Map.groupBy(needy, one => whereaboutsOf(one, 'is'))].map(([, same]) => {
     const [noun, verb] = same.length === 1 ? ['volume', 'is'] : ['volumes', 'are']
     return `the ${noun} ${same.map(({ name }) => name).join(', ')} ${whereaboutsOf(same[0] as DataSources, verb)}`
   })
-  return { cause: causes.join(', and '), remedy: remedyFor(needy, afterForce) }
+  const steps = remedyFor(needy, afterForce)
+  return { cause: causes.join(', and '), steps, remedy: remedyText(steps) }
 }
 
 /** For a text that has no cause of its own beside it. */
@@ -61,25 +90,29 @@ function whereaboutsOf ({ disk }: DataSources, verb: string): string {
   }
 }
 
-function remedyFor (volumes: readonly DataSources[], afterForce: string | undefined): string {
+function remedyFor (volumes: readonly DataSources[], afterForce: readonly Step[] | undefined): readonly Step[] {
   if (volumes.some(({ replacement }) => replacement === 'underway'))
-    return 'Wait for the restore or promotion that is underway.'
+    return [step('Wait for the restore or promotion that is underway.')]
   if (volumes.some(({ disk, standby }) => disk.state === 'removed' && standby?.node.reachable === true))
-    return 'Wait a minute, until the standby has become a kept disk.'
+    return [step('Wait a minute, until the standby has become a kept disk.')]
   const ways = volumes.map(volume => bestWay(volume, volumes))
   // A node that is only unreachable still has the data, so it is too early to begin without it.
   const [onlyKeeper] = ways.flatMap(({ by, volume }) => by === 'empty' ? absentKeepersOf(volume) : [])
   if (onlyKeeper !== undefined) {
-    return `Bring ${onlyKeeper} back, because it has data without a backup. If it is lost for good, remove it from ` +
-      'the cluster.'
+    return [
+      step(`Bring ${onlyKeeper} back, because it has data without a backup.`),
+      step('If it is lost for good, remove it from the cluster.')
+    ]
   }
   const absent = [...new Set(volumes.flatMap(absentKeepersOf))]
   // A promotion is refused while the containers cannot run beside the standby.
   const [drained] = ways.flatMap(way => way.by === 'promote' && way.standby.node.isDraining ? way.standby.node : [])
   const steps = drained === undefined
-    ? [...Map.groupBy(ways, commandKeyOf).values()].map(same => stepOf(same as [Way], afterForce)).join('; then ')
-    : `end the drain of ${drained.name}, so that its standby can be promoted: hivemind node drain ${drained.name} --undo`
-  return absent.length === 0 ? sentence(steps) : `Bring ${absent.join(' or ')} back, or ${steps}`
+    ? [...Map.groupBy(ways, commandKeyOf).values()].flatMap((same, index, { length }) =>
+        encloseSteps(index > 0 ? 'then ' : '', stepsOf(same as [Way], afterForce), index < length - 1 ? ';' : ''))
+    : [step(`end the drain of ${drained.name}, so that its standby can be promoted: `,
+        hivemind`node drain ${drained.name} --undo`)]
+  return absent.length === 0 ? capitalize(steps) : encloseSteps(`Bring ${absent.join(' or ')} back, or `, steps)
 }
 
 /** The unreachable nodes that may have newer data than anything that can be used now. */
@@ -119,44 +152,51 @@ function commandKeyOf (way: Way): string {
   }
 }
 
-function stepOf (ways: readonly [Way, ...Way[]], afterForce: string | undefined): string {
+function stepsOf (ways: readonly [Way, ...Way[]], afterForce: readonly Step[] | undefined): readonly Step[] {
   const [[first], volumes] = [ways, ways.map(({ volume }) => volume)]
   switch (first.by) {
-    case 'adopt': return adoptionStep(first.volume, first.disk, ways.flatMap(way => 'disk' in way ? way.disk.id : []))
-    case 'undo': return `lose all since the last restore or promotion: ${restoreCommand(volumes)} --undo`
+    case 'adopt': return adoptionSteps(first.volume, first.disk, ways.flatMap(way => 'disk' in way ? way.disk.id : []))
+    case 'undo': return [step('lose all since the last restore or promotion: ', undoRestoreCommand(volumes))]
     case 'promote': {
       const newer = volumes.filter(one => !prefersStandby(one)).map(({ name }) => name)
       const note = newer.length === 0 ? '' : ` (the backup of ${newer.join(', ')} is newer)`
-      const commands = promoteCommands(first.volume, volumes, afterForce)
-      return `lose what was written after ${first.standby.atText}${note}: ${commands}`
+      const steps = promotionSteps(first.volume, volumes, afterForce)
+      return encloseSteps(`lose what was written after ${first.standby.atText}${note}: `, steps)
     }
-    default: return restoreStep(ways)
+    default: return [restoreStep(ways)]
   }
 }
 
 /** A promotion is refused during a restore. Without `--force`, it waits for a transfer from a node that answers. */
-function promoteCommands ({ name, disk }: DataSources, group: readonly DataSources[], afterForce?: string): string {
+function promotionSteps (
+  { name, disk }: DataSources, group: readonly DataSources[], afterForce?: readonly Step[]
+): readonly Step[] {
   const stuck = group.filter(({ replacement }) => replacement === 'stuck')
-  const cancel = stuck.length === 0 ? '' : `${restoreCommand(stuck)} --cancel and `
-  const commands = `${cancel}hivemind volume promote ${name}`
-  if (afterForce !== undefined) return `${commands} --force. ${afterForce}`
-  return disk.state === 'missing' ? `${commands} --force` : commands
+  const forced = hivemind`volume promote ${name} --force`
+  const steps = afterForce === undefined
+    ? [step('', disk.state === 'missing' ? forced : hivemind`volume promote ${name}`)]
+    : [step('', forced, '.'), ...afterForce]
+  return stuck.length === 0 ? steps : [step('', cancelRestoreCommand(stuck)), ...encloseSteps('and ', steps)]
 }
 
 /** A standby has another name than its volume, and no tags. */
-function adoptionStep ({ name, app, backup, kept }: DataSources, disk: KeptDisk, ids: readonly string[]): string {
+function adoptionSteps (
+  { name, app, backup, kept }: DataSources, disk: KeptDisk, ids: readonly string[]
+): readonly Step[] {
   const others = [
     ...(backup ? [`the backup of ${backup.atText}`] : []),
     ...(kept.length > 1 ? ['other kept disks'] : [])
   ]
   const doubt = others.length === 0 ? '' : `, which may be newer or older than ${others.join(' and ')}`
-  const step = `let an admin use the data that ${disk.node.name} keeps${doubt}: ` +
-    `hivemind vm adopt ${ids.join(' ')} --node ${disk.node.name}`
-  const tag = app === undefined ? '' : ` and hivemind vm define ${volumeResourceName(name)} --tags ${APPLICATION_TAG}=${app}`
-  return disk.wasStandby ? `${step} --as ${name}${tag}` : step
+  const purpose = `let an admin use the data that ${disk.node.name} keeps${doubt}: `
+  if (!disk.wasStandby) return [step(purpose, hivemind`vm adopt ${ids} --node ${disk.node.name}`)]
+  const adoption = step(purpose, hivemind`vm adopt ${ids} --node ${disk.node.name} --as ${name}`)
+  return app === undefined
+    ? [adoption]
+    : [adoption, step('and ', hivemind`vm define ${volumeResourceName(name)} --tags ${APPLICATION_TAG}=${app}`)]
 }
 
-function restoreStep (ways: readonly Way[]): string {
+function restoreStep (ways: readonly Way[]): Step {
   const [oldest] = ways.flatMap(way => way.by === 'restore' ? way.backup : []).sort((one, other) => one.at - other.at)
   const empty = ways.flatMap(({ by, volume }) => by === 'empty' ? volume : [])
   const names = empty.map(({ name }) => name).join(', ')
@@ -165,7 +205,7 @@ function restoreStep (ways: readonly Way[]): string {
     ...oldest === undefined ? [] : [`lose what was written after ${oldest.atText}`],
     ...empty.length === 0 ? [] : [`begin again without the data of ${names}, which is lost${except}`]
   ]
-  return `${losses.join(', and ')}: ${restoreCommand(ways.map(({ volume }) => volume), empty)}`
+  return step(`${losses.join(', and ')}: `, restoreCommand(ways.map(({ volume }) => volume), empty))
 }
 
 /**
@@ -178,7 +218,7 @@ export function newerDataWarnings (volume: DataSources, at: number | undefined):
   const own = kept.find(({ returnsBy }) => returnsBy === 'adopt')
   const hasNewerStandby = needsRecovery(volume) && standby !== undefined && (standby.at ?? Infinity) > (at ?? 0)
   const promotion = standby?.node.reachable === true && disk.state !== 'removed'
-    ? `; to use that instead: ${promoteCommands(volume, [volume])}`
+    ? `; to use that instead: ${remedyText(promotionSteps(volume, [volume]))}`
     : ''
   return [
     (disk.state === 'intact' || disk.state === 'unreachable') &&

@@ -1,6 +1,6 @@
 /** What users learn about standbys: their state in lists, their problems, and their ages. Pure. */
 import { APPLICATION_TAG, BEHIND_INTERVALS, MISDATED_TRANSFER, recoveryAdvice } from '@hivemind/contracts'
-import type { Problem } from '@hivemind/role'
+import { type Problem, remedyText } from '@hivemind/role'
 import { formatMoment } from '@hivemind/system'
 import { identifierOf } from '../../shared/advice.ts'
 import { isStandby, isVolume, type Vm, type Volume } from '../../shared/vm.ts'
@@ -10,7 +10,7 @@ import type { PlacementView } from '../view.ts'
 import { type Site, type StandbyGroup, setsOf, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
 import { candidatesFor, serviceRefusals } from './nodes.ts'
 import { promotionOf } from './promotion.ts'
-import { stepAfterForce, unfitStandbyRemedy } from './unfit-nodes.ts'
+import { stepsAfterForce, unfitStandbyRemedy } from './unfit-nodes.ts'
 
 export interface StandbyStatus {
   /** Name of its node; empty while it has none. */
@@ -97,7 +97,7 @@ function lostNodeFinding (name: string, group: StandbyGroup, view: PlacementView
   const sources = sourcesOf(group.volumes.map(identifierOf), view, now)
     .map(one => isRefused && one.standby?.node.reachable === true ? { ...one, standby: undefined } : one)
   const obstacle = isRefused ? undefined : promotion.obstacle
-  const afterForce = isRefused || obstacle === undefined ? undefined : stepAfterForce(promotion.host, group, view)
+  const afterForce = isRefused || obstacle === undefined ? undefined : stepsAfterForce(promotion.host, group, view)
   const state = isRefused ? `, and ${promotion}` : `; its standby is on ${promotion.host.name}`
   return {
     type: 'volume-lost', severity: 'critical', dependsOn: node ? [`node/${node}`] : [],
@@ -154,7 +154,8 @@ function obstacles (name: string, group: StandbyGroup, view: PlacementView): rea
   }
   const refusal = serviceRefusals(group, view).get(host.id)
   if (refusal !== undefined)
-    return [unusable(`is where its containers cannot run: ${refusal}`, unfitStandbyRemedy(host, group, view))]
+    return [unusable(`is where its containers cannot run: ${refusal}`,
+      remedyText(unfitStandbyRemedy(host, group, view)))]
   const failed = standbys.find(({ problem }) => problem !== '')
   return failed === undefined ? [] : [failedPromotion(name, failed.problem)]
 }

@@ -107,7 +107,8 @@ export class NodeVolumes implements Volumes {
       const place = worker.placeOf(vm)
       return {
         file: volumeFile(place), directory: place.directory, sizeMiB: sizeOf(vm), grows: vm.grows,
-        ...vm.copy === undefined && { advice: restoreAdvice(vm) }, ...isStrictlyMarked(vm) && { isAdminOnly: true }
+        ...vm.copy === undefined && { advice: restoreAdvice(vm).text },
+        ...isStrictlyMarked(vm) && { isAdminOnly: true }
       }
     }
     const failure = worker?.report.failure ?? ''

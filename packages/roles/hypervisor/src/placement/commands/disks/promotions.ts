@@ -1,6 +1,6 @@
 /** The asks behind `hivemind volume promote`, which runs in the client because it shows the loss before it asks. */
 import { hasDisks, membershipOf, type PromotionPlan, type PromotionProgress } from '@hivemind/contracts'
-import { defineAsk, steadyNow } from '@hivemind/role'
+import { defineAsk, remedyText, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import { isStandby, type Vm } from '../../../shared/vm.ts'
 import { volumeName } from '../../../shared/volume.ts'
@@ -11,7 +11,7 @@ import { moveLosses } from '../../losses/moves.ts'
 import { standbyGroupOf } from '../../standbys/groups.ts'
 import { servicesOf } from '../../standbys/nodes.ts'
 import { lossBeginOf, promotionOf, promotionOrder } from '../../standbys/promotion.ts'
-import { refusedPromotionRemedy, stepAfterForce } from '../../standbys/unfit-nodes.ts'
+import { refusedPromotionRemedy, stepsAfterForce } from '../../standbys/unfit-nodes.ts'
 import type { PlacementAskContext, PlacementView } from '../../view.ts'
 import { type Asks, WRITE_ONE } from '../asks.ts'
 import { findVolume } from './volumes.ts'
@@ -38,7 +38,7 @@ async function promote (
   if (typeof promotion === 'string') {
     const forced = promotionOf(group, view, false)
     if (typeof forced === 'string') throw refusal(promotion)
-    throw refusal(forced.obstacle ?? promotion, refusedPromotionRemedy(forced.host, group, view))
+    throw refusal(forced.obstacle ?? promotion, remedyText(refusedPromotionRemedy(forced.host, group, view)))
   }
   const { host, obstacle } = promotion
   const isAway = !isReachable(group.node, view)
@@ -50,7 +50,7 @@ async function promote (
   return {
     volumes: promotion.volumes.map((one, index) => ({ name: one.volumeName, id: promotion.standbys[index]?.id ?? '' })),
     from: view.hosts.get(group.node)?.name ?? '', to: host.name,
-    ...obstacle !== undefined && { warning: `${obstacle}. ${stepAfterForce(host, group, view)}` },
+    ...obstacle !== undefined && { warning: `${obstacle}. ${remedyText(stepsAfterForce(host, group, view))}` },
     losesAfter: mode === 'failover' ? lossBeginOf(promotion.receivedAt, group.node, view, steadyNow()) : null,
     containers: servicesOf(group).length,
     reinstalls: group.guests.filter(vm => isAway && vm.type === 'container' && hasDisks(vm)).map(vm => vm.name)

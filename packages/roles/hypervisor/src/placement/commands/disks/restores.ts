@@ -22,7 +22,7 @@ import {
   undoDraft,
   volumeLike
 } from '@hivemind/contracts'
-import { defineAsk, notFound, steadyNow } from '@hivemind/role'
+import { defineAsk, notFound, shellLine, steadyNow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
 import * as z from 'zod'
 import { identifierOf } from '../../../shared/advice.ts'
@@ -57,7 +57,7 @@ function referralOf (vm: Vm, app: string, view: PlacementAskContext['view']): st
   if (!isVolume(vm)) return `: hivemind app restore ${app}`
   if (applicationOfVolume(vm) === undefined) return ', so only an admin may restore it'
   const advice = adviceFor(vm, view, steadyNow())
-  return advice === undefined ? `: ${restoreCommand([identifierOf(vm)])}` : `, and ${adviceText(advice)}`
+  return advice === undefined ? `: ${shellLine(restoreCommand([identifierOf(vm)]))}` : `, and ${adviceText(advice)}`
 }
 
 /** @throws unless the caller may replace these resources */
