@@ -2,12 +2,14 @@
  * The rules that say how a cluster is. `status`, `doctor`, `problems`, `hivemind-lite` and the console all show their
  * verdict, so they agree. The rules run in the client, so that they also judge the agents of earlier releases.
  *
- * Pure, and without imports at run time, because a browser loads it too.
+ * Pure, and without imports of Node.js, because a browser loads it too.
  */
 import type { Member } from './routes/cluster/members.ts'
 import type { ClusterProblem, ProblemGroup, ProblemSummary } from './routes/monitoring/problems.ts'
 import type { Status } from './routes/monitoring/status.ts'
 import type { Meta } from './schemas/envelope.ts'
+
+export { reserveOf, SHARED_TYPES, SPACE_MIN_BYTES, type SupplyKind, sharedProblem } from './health/problem-types.ts'
 
 /** Why a cluster is not healthy. */
 export interface Reason {

@@ -1,9 +1,13 @@
 /** The types of problems that agents find themselves, and the function that raises them. Pure. */
+import { SHARED_TYPES } from '@hivemind/api/health'
 import { type ProblemFactory, problemFactory } from '@hivemind/base'
 import type { Finding } from '../finding.ts'
+import { CLUSTER_TYPES } from './cluster.ts'
+import { HOST_TYPES } from './host.ts'
 import { NODE_TYPES } from './node.ts'
+import { ROLE_TYPES } from './roles.ts'
 
-export const problemTypes = { ...NODE_TYPES }
+export const problemTypes = { ...SHARED_TYPES, ...CLUSTER_TYPES, ...HOST_TYPES, ...NODE_TYPES, ...ROLE_TYPES }
 
 const problem = problemFactory(problemTypes)
 

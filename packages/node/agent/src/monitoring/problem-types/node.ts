@@ -1,5 +1,9 @@
 /** The types of problems that an agent finds with its own node. Pure. */
-import { defineProblem, step } from '@hivemind/base'
+import { defineProblem, hivemind, step } from '@hivemind/base'
+
+const NAMES_MAX = 12
+
+interface DebugSwitch { readonly node: string, readonly until: string | null }
 
 export const NODE_TYPES = {
   'relayed': defineProblem({
@@ -10,5 +14,139 @@ export const NODE_TYPES = {
       `${node} does not reach the leader ${leader}, and gets the log through ${relay}: it cannot write`,
     remedy: ({ node }) =>
       [step(`Repair the network between ${node} and the voters.`), step('Until then, make changes on another node')]
+  }),
+
+  'disk-rolled-back': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'critical', afterMs: 0,
+    meaning: 'The node started from an older copy of its disk, so the named volumes and guests may have lost ' +
+      'writes.',
+    advice: 'Restore newer data if there is any, then delete the named file.',
+    cause: ({ node, names, period }: { node: string, names: readonly string[], period: string, record: string }) =>
+      `the disk of ${node} went back in time, so what was written ${period} may be missing from ` +
+      names.toSorted().slice(0, NAMES_MAX).join(', ') +
+      (names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''),
+    remedy: ({ node, record }) => [
+      step('If the newer disk or a newer backup exists, restore the data from there.'),
+      step(`Then, or to accept the older data, delete ${record} on ${node}`)
+    ]
+  }),
+
+  'node-copied': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'warning', afterMs: 0,
+    meaning: 'A snapshot or clone of the node was started within the last hour, and was refused.',
+    advice: 'Delete the copy, or reset its agent and join it as a new node.',
+    cause: ({ node, copy, original }: { node: string, copy: string, original: string | undefined }) =>
+      `a copy of ${node} started at ${copy}, and was refused because ${node} still answers at ${original}`,
+    remedy: () => [
+      step('Delete the machine of the copy, or reset its agent and join it as a new node.'),
+      step('This problem ends when it has joined, or after an hour')
+    ]
+  }),
+
+  'https-closed': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'warning',
+    meaning: 'The agent cannot open its HTTPS port.',
+    advice: 'Give `agent https on` another `--listen` or `--certificate`.',
+    cause: ({ why }: { node: string, why: string }) => `the HTTPS port is closed: ${why}`,
+    remedy: ({ node }) =>
+      [step(`On ${node}, choose another address or certificate: `, hivemind`agent https on OPTIONS`)]
+  }),
+
+  'open-files': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'warning',
+    meaning: 'The agent may open fewer files than its connections need.',
+    advice: 'Raise the hard limit, which is `LimitNOFILE` in a systemd unit, and restart the agent.',
+    cause: ({ node, allowed, needed, members }: { node: string, allowed: number, needed: number, members: number }) =>
+      `${node} may open ${allowed} files, and needs up to ${needed} for connections to ${members} members`,
+    remedy: ({ node }) =>
+      [step(`Raise the hard limit on ${node} (LimitNOFILE of its unit, or ulimit -Hn), and restart its agent`)]
+  }),
+
+  'log-level-changed': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'info',
+    meaning: 'Somebody has changed the log level for debugging.',
+    advice: 'Run `debug log-level reset`.',
+    cause: ({ level, until }: DebugSwitch & { level: string }) =>
+      `the log level is ${level} until ${until ?? 'the agent stops'}`,
+    remedy: ({ node }) => [step('', hivemind`debug log-level reset --on ${node}`)]
+  }),
+
+  'trace-on': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'info',
+    meaning: 'The agent records a trace.',
+    advice: 'Run `debug trace off`.',
+    cause: ({ until }: DebugSwitch) => `the trace is on until ${until ?? 'the agent stops'}`,
+    remedy: ({ node }) => [step('', hivemind`debug trace off --on ${node}`)]
+  }),
+
+  'log-forged': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'critical', adminOnly: true, afterMs: 0,
+    meaning: 'The node was sent a log that no voter signed.',
+    advice: 'Find and remove the node that runs a changed program.',
+    cause: ({ node, relays }: { node: string, relays: readonly string[] }) =>
+      `${node} got a log from ${relays.join(', ')} that no voter signed, and did not use it`,
+    remedy: () => [
+      step('One of these nodes, or a relay behind it, runs a changed program.'),
+      step('Find it, then: ', hivemind`node remove NODE`)
+    ]
+  }),
+
+  'unknown-voters': defineProblem({
+    about: ['node'], reporter: 'voter', severity: 'warning', adminOnly: true,
+    meaning: 'A single member reports voters that this node does not know.',
+    advice: 'If you changed them, run `agent start --peer` there.',
+    cause: ({ node, witness }: { node: string, witness: string, address: string }) =>
+      `${witness} reports other voters than ${node} knows, and is not believed alone`,
+    remedy: ({ node, address }) =>
+      [step(`If you changed the voters while ${node} was away, run there: `, hivemind`agent start --peer ${address}`)]
+  }),
+
+  'old-log': defineProblem({
+    about: ['node'], reporter: 'voter', severity: 'warning',
+    meaning: 'The node has the log from before a recovery.',
+    advice: 'Run `agent start --peer` there.',
+    cause: ({ node, witness }: { node: string, witness: string | null, address: string }) =>
+      `${node} has the log from before a recovery, ` +
+      (witness === null ? 'and does not follow' : `says ${witness}, which is no voter in that log`),
+    remedy: ({ node, address }) =>
+      [step(`If you recovered the cluster, run on ${node}: `, hivemind`agent start --peer ${address}`)]
+  }),
+
+  'split-cluster': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'critical', adminOnly: true,
+    meaning: 'Voters that a recovery gave up run as a second cluster.',
+    advice: 'Stop their agents.',
+    cause: (split: { node: string, witness: string } | { returned: readonly string[] }) => 'witness' in split
+      ? `${split.witness} says that the cluster went on without ${split.node}, and is not believed alone; what is ` +
+        'written here may be lost'
+      : 'nodes that a recovery removed run with the old log, and may accept writes as a second cluster: ' +
+        split.returned.join(', '),
+    remedy: split => 'witness' in split
+      ? [
+          step(`On ${split.witness}, run: `, hivemind`epoch show`, '.'),
+          step(`If it was recovered, run on ${split.node}: `, hivemind`agent stop`)
+        ]
+      : [
+          step(`On ${split.returned.join(', ')}: `, hivemind`agent stop`, '.'),
+          step('Keep the data directories if you need what was written there')
+        ]
+  }),
+
+  'entries-dropped': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'warning', afterMs: 0,
+    meaning: 'After a recovery, the node gave up entries that may have been acknowledged.',
+    advice: 'Repeat the changes that you need, then delete the named file.',
+    cause: ({ node, count }: { node: string, count: number, files: readonly string[] }) =>
+      `${node} gave up ${count} entries that the cluster's log lacks; they may have been acknowledged`,
+    remedy: ({ files }) => [step(`Repeat the changes that you need, then move away or delete ${files.join(' and ')}`)]
+  }),
+
+  'process-failed': defineProblem({
+    about: ['process'], reporter: 'own-node', severity: 'critical',
+    meaning: 'A managed process has exited too often, or did not stop.',
+    advice: 'Read `process logs`, then run `process start`.',
+    cause: ({ name, why }: { name: string, why: string }) => `process ${name} has failed: ${why}`,
+    remedy: ({ name }) =>
+      [step('Read its output (', hivemind`process logs ${name}`, ').'), step('Then: ', hivemind`process start ${name}`)]
   })
 }

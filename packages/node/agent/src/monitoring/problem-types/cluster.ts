@@ -1,0 +1,91 @@
+/** The types of problems of the whole cluster, and of what it does not know. Pure. */
+import { defineProblem, hivemind, LIMITS, MORE_PROBLEMS, step } from '@hivemind/base'
+
+export const NAMES_SHOWN = 3
+
+export const someNames = (names: readonly string[]): string =>
+  `${names.toSorted().slice(0, NAMES_SHOWN).join(', ')}${names.length > NAMES_SHOWN ? ' and others' : ''}`
+
+export const countText = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+
+type Unconfirmed =
+  | { readonly node: string, readonly waitsFor: string }
+  | { readonly silent: readonly string[] }
+  | { readonly role: string, readonly noun: string, readonly names: readonly string[] }
+
+export const CLUSTER_TYPES = {
+  'more-problems': MORE_PROBLEMS,
+
+  'problems-unknown': defineProblem({
+    about: ['node', 'role'], reporter: 'own-node', severity: 'warning', hidesOthers: true,
+    meaning: 'A role does not tell its problems, a check of the node fails or hangs, or a report cannot be read. ' +
+      'Problems may be [missing from the list](evidence.md#unknown-results).',
+    advice: "Read `role logs`, or the log of the node's agent.",
+    cause: ({ node, role, why }: { node: string, role?: string, why: string }) => role === undefined
+      ? `not all problems of ${node} are known: ${why}`
+      : `role ${role} does not tell its problems: ${why}`,
+    remedy: ({ node, role }) => role === undefined
+      ? [step(`Read the log of the agent on ${node}, and run there: `, hivemind`doctor`)]
+      : [step('See ', hivemind`role logs ${role} --on ${node}`)]
+  }),
+
+  'unconfirmed': defineProblem({
+    about: ['node', 'role', 'cluster'], reporter: 'voter', severity: 'warning', hidesOthers: true,
+    meaning: "[Evidence is missing](evidence.md#missing-evidence): not everything works yet after an agent's start, " +
+      'no holder has the present resources, or nodes have not reported.',
+    advice: 'After a start, wait. Otherwise repair the named role or node.',
+    cause: (what: Unconfirmed) => {
+      if ('node' in what) return `the agent of ${what.node} has started, and not everything works yet: ${what.waitsFor}`
+      if ('silent' in what) return `no report has arrived about the roles on ${someNames(what.silent)}`
+      return `no node with role ${what.role} has confirmed the present version of ` +
+        `${countText(what.names.length, what.noun)}: ${someNames(what.names)}`
+    },
+    remedy: what => {
+      if ('role' in what) return [step('Repair the role on one of its nodes: ', hivemind`role show ${what.role}`)]
+      if ('silent' in what) {
+        const [first = 'NODE'] = what.silent
+        return [step('Check their agents, and their network to the voters: ', hivemind`member why ${first}`)]
+      }
+      return [
+        step('This normally ends by itself within seconds.'),
+        step('If it lasts, see ', hivemind`node show ${what.node}`)
+      ]
+    }
+  }),
+
+  'cluster-size': defineProblem({
+    about: ['cluster'], reporter: 'voter', severity: 'warning', afterMs: 0,
+    meaning: 'The cluster has more members than hivemind is tested with.',
+    advice: 'Remove members that are gone, or split the cluster.',
+    cause: ({ size }: { size: number }) =>
+      `the cluster has ${size} members, and is tested with up to ${LIMITS.membersSupported}`,
+    remedy: () => [
+      step('Remove members that are gone for good (', hivemind`node remove NODE`, '), or split the cluster.'),
+      step(`It works until a voter has ${LIMITS.connectionsMax} connections, up to ${LIMITS.connectionsPerMember} ` +
+        'for each member: watch the memory and the processor time of the voters')
+    ]
+  }),
+
+  'rotation-unfinished': defineProblem({
+    about: ['secrets'], reporter: 'voter', severity: 'warning', adminOnly: true,
+    meaning: 'Some secrets still need an older key.',
+    advice: 'Run `secret rotate`.',
+    cause: ({ old, size }: { old: number, size: number }) =>
+      `a rotation is unfinished: ${old} of ${size} secrets need an older key, and so does a backup`,
+    remedy: () => [
+      step('Run ', hivemind`secret rotate`, '.'),
+      step('If a key is lost (', hivemind`secret list`, '),'),
+      step('first enter it (', hivemind`secret unlock`, '), or set those secrets again')
+    ]
+  }),
+
+  'recovery-key-unseen': defineProblem({
+    about: ['secrets'], reporter: 'voter', severity: 'warning', adminOnly: true, afterMs: 0,
+    meaning: 'The secrets have a key that you may never have seen.',
+    advice: 'Run `secret rotate`, and keep the key.',
+    cause: () =>
+      'the key of the secrets is not the one that hivemind init showed, so you may have no recovery key for a backup',
+    remedy: () =>
+      [step('Run ', hivemind`secret rotate`, ', keep the recovery key that it shows, and save a new backup')]
+  })
+}

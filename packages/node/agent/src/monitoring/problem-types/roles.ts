@@ -1,0 +1,134 @@
+/** The types of problems that agents find with roles. Pure. */
+import { defineProblem, hivemind, type Step, step } from '@hivemind/base'
+import { countText } from './cluster.ts'
+
+export interface RecentUpdate { readonly from: string, readonly to: string }
+
+export interface RoleFault {
+  readonly role: string
+  readonly node: string
+  readonly fault: 'refused' | 'exits' | 'hangs' | 'fails' | 'late'
+  readonly why: string
+  readonly missingPackages: readonly string[]
+  readonly update: RecentUpdate | null
+}
+
+const FAULTS = {
+  refused: 'cannot start', exits: 'keeps exiting', hangs: 'hangs', fails: 'fails', late: 'does not become ready'
+} as const
+
+const faultText = ({ role, fault, why, update }: RoleFault): string =>
+  `role ${role} ${FAULTS[fault]}${why === '' ? '' : `: ${why}`}` +
+  (update === null ? '' : ` (after its update from ${update.from} to ${update.to})`)
+
+function faultSteps ({ role, node, fault, missingPackages, update }: RoleFault): readonly Step[] {
+  const logs = hivemind`role logs ${role} --on ${node}`
+  const end = update === null ? '' : '.'
+  const install = missingPackages.length === 0 ? [] : [step(`Install ${missingPackages.join(' ')} on ${node}.`)]
+  const repair = fault === 'hangs'
+    ? [step('Find what it waits for (', logs, ').'), step('Then: ', hivemind`role restart ${role} --on ${node}`, end)]
+    : [...install, step('See ', hivemind`role doctor ${role}`), step('and ', logs, end)]
+  if (update === null) return repair
+  return [...repair, step('If the update is the cause, go back: ', hivemind`role update ${role} --rollback`)]
+}
+
+interface Unserved {
+  readonly role: string
+  /** The role that has to be enabled to get this one; null if it is enabled, and no node has its tags. */
+  readonly toEnable: string | null
+  readonly count: number
+  readonly noun: string
+  /** The name of the command that lists the resources. */
+  readonly list: string
+}
+
+export const servingStep = ({ role, toEnable }: Unserved, end = ''): Step => toEnable === null
+  ? step('Give it to a node: ', hivemind`node add NODE --role ${role}`, end)
+  : step('Enable it, with the nodes and settings that it had: ', hivemind`role enable ${toEnable}`, end)
+
+export const ROLE_TYPES = {
+  'unserved': defineProblem({
+    about: ['role'], reporter: 'voter', severity: 'critical', impact: 'outage',
+    meaning: 'Routes, users, applications or guests need a role that is disabled, or whose tags no node has.',
+    advice: 'Enable the role, or remove what needs it.',
+    cause: ({ role, toEnable, count, noun }: Unserved) =>
+      `${toEnable === null ? `no node has the tags of role ${role}` : `role ${role} is disabled`}, ` +
+      `so nobody serves ${countText(count, noun)}`,
+    // The commands that list and remove the resources need the role too.
+    remedy: unserved => [
+      servingStep(unserved, '.'),
+      step(`To do without it, then remove the ${unserved.noun}s (`, ['hivemind', ...unserved.list.split(' ')],
+        ') before you disable it')
+    ]
+  }),
+
+  'no-holder': defineProblem({
+    about: ['role'], reporter: 'voter', severity: 'critical', impact: 'outage', hidesOthers: true,
+    meaning: "None of the role's nodes can hold it.",
+    advice: 'Bring one back, or give the role other nodes with `role update --on`.',
+    cause: ({ role, obstacles, others }: { role: string, obstacles: readonly string[], others: number }) =>
+      `no node holds role ${role}: ${obstacles.join(', ') || 'the nodes that were chosen for it are gone'}` +
+      (others > 0 ? `, and ${others} more cannot take it` : ''),
+    remedy: ({ role, obstacles }) => [
+      step(`${obstacles.length === 0 ? 'Give' : 'Bring one of these nodes back, or give'} it to another node: `,
+        hivemind`node add NODE --role ${role}`)
+    ]
+  }),
+
+  'role-failing': defineProblem({
+    about: ['role'], reporter: 'own-node', impact: 'outage', hidesOthers: true,
+    severity: {
+      rule: 'critical if it cannot run, otherwise warning',
+      of: ({ fault }) => fault === 'refused' || fault === 'exits' ? 'critical' : 'warning'
+    },
+    meaning: 'The role cannot start, [makes no progress](../how-to/roles.md#a-role-that-hangs) or fails at its ' +
+      'work, or the role or one of its programs keeps exiting.',
+    advice: 'Read `role doctor` and `role logs`. If it hangs, run `role restart`.',
+    cause: faultText,
+    remedy: faultSteps
+  }),
+
+  'role-not-ready': defineProblem({
+    about: ['role'], reporter: 'own-node', severity: 'warning', impact: 'outage', hidesOthers: true,
+    meaning: 'The role is not ready after two minutes.',
+    advice: 'Read `role doctor` and `role logs`.',
+    afterMs: 120_000, // Some roles start programs or fetch files before they are ready.
+    cause: faultText,
+    remedy: faultSteps
+  }),
+
+  'role-looping': defineProblem({
+    about: ['role'], reporter: 'own-node', severity: 'warning', afterMs: 0,
+    meaning: 'The role [writes to the log without end](../how-to/roles.md#write-loops).',
+    advice: 'Correct its code, and run `role update`.',
+    cause: ({ role, loop }: { role: string, node: string, loop: string }) =>
+      `role ${role} writes to the log without end: ${loop}`,
+    remedy: ({ role, node }) => [
+      step('See what it writes (', hivemind`log search --actor role:${role}@${node}`, ').'),
+      step('Correct its code, so that it writes only what differs, and roll that out: ',
+        hivemind`role update ${role} SOURCE`)
+    ]
+  }),
+
+  'update-stopped': defineProblem({
+    about: ['role'], reporter: 'voter', severity: 'warning', afterMs: 0,
+    meaning: 'A rolling update has failed on a node.',
+    advice: 'Repair the node and run `role update --resume`. To correct the code, use `--abort`, and update again.',
+    cause: ({ role, version, node, why }: { role: string, version: string, node: string, why: string }) =>
+      `the update of role ${role} to ${version} has stopped on ${node}: ${why}`,
+    remedy: ({ role }) => [
+      step('If the node was at fault, try the same version again: ', hivemind`role update ${role} --resume`, '.'),
+      step('To correct the code or the settings, go back (', hivemind`role update ${role} --abort`,
+        '), and then update again')
+    ]
+  }),
+
+  'upgrade-unfinished': defineProblem({
+    about: ['role'], reporter: 'own-node', severity: 'info',
+    meaning: 'All nodes run the new release, and the role cannot use its new features yet.',
+    advice: 'Run `upgrade finish`.',
+    cause: ({ role, version }: { role: string, version: string }) =>
+      `every node runs ${version}, and role ${role} cannot use all that is new in it yet`,
+    remedy: () => [step('When you no longer want to go back to the release before, run: ', hivemind`upgrade finish`)]
+  })
+}

@@ -1,0 +1,118 @@
+/**
+ * The agent's types of problems that clients also judge, with their thresholds. The verdict and `doctor` use them, and
+ * so agree with `problems`. Pure.
+ */
+import { defineProblem, hivemind, problemFactory, type Step, step } from '@hivemind/base/problems'
+
+const MIB = 1024 * 1024
+/** A disk with less is full, because a file system refuses writes while it still counts a few free blocks. */
+export const SPACE_MIN_BYTES = 256 * 1024
+
+const SUPPLIES = {
+  space: { share: 0.05, enough: 2_048 * MIB, advice: 'free some space' },
+  inodes: { share: 0.05, enough: 50_000, advice: 'delete small files (du --inodes finds them)' },
+  memory: { share: 0.05, enough: 256 * MIB, advice: 'stop or move what uses the memory' },
+  tasks: { share: 0.1, enough: 2_000, advice: 'end what starts so many threads, or raise that limit' },
+  files: { share: 0.1, enough: 10_000, advice: 'end what keeps so many files open, or raise that limit' },
+  connections: { share: 0.1, enough: Infinity, advice: 'raise net.netfilter.nf_conntrack_max' }
+} as const
+export type SupplyKind = keyof typeof SUPPLIES
+
+/** A supply runs out when less than this is left. It has a ceiling, so that a large disk may be mostly used. */
+export const reserveOf = (kind: SupplyKind, total: number): number =>
+  Math.min(SUPPLIES[kind].share * total, SUPPLIES[kind].enough)
+
+interface AbsentNode {
+  readonly node: string
+  readonly isVoter: boolean
+  readonly hasData: boolean
+  readonly wasStopped?: boolean | undefined
+  readonly shutOutEpoch?: number | undefined
+}
+/** All that a status tells of absent nodes. */
+interface AbsentNodes { readonly count: number, readonly names: readonly string[], readonly hasQuorum: boolean }
+
+function absenceText ({ node, isVoter, wasStopped, shutOutEpoch }: AbsentNode): string {
+  const who = `${isVoter ? 'voter' : 'node'} ${node}`
+  if (shutOutEpoch !== undefined) return `${who} is shut out, because it was absent when epoch ${shutOutEpoch} began`
+  return `${who} ${wasStopped ? 'was stopped' : 'is unreachable'}`
+}
+
+function absenceSteps ({ node, isVoter, hasData, shutOutEpoch }: AbsentNode): readonly Step[] {
+  const removal = hasData ? hivemind`node remove ${node} --force --reason TEXT` : hivemind`node remove ${node}`
+  const forGood = isVoter ? hivemind`cp replace ${node} NEW` : removal
+  if (shutOutEpoch !== undefined)
+    return [step('If you trust it: ', hivemind`join-request approve ${node}`, '.'), step('Otherwise: ', forGood)]
+  return [
+    step('Start its agent, or see who misses it (', hivemind`member why ${node}`, ').'),
+    step('If it is lost for good: ', forGood)
+  ]
+}
+
+export const SHARED_TYPES = {
+  'no-quorum': defineProblem({
+    about: ['cluster'], reporter: 'voter', severity: 'critical',
+    meaning: 'Too few voters answer, or this node is shut out, so nothing can be changed.',
+    advice: 'Start the voters, or approve the node. If the voters are lost for good, ' +
+      '[recover the cluster](../how-to/recovery.md) from a survivor.',
+    cause: ({ reason }: { reason: string, node: string, isShutOut: boolean, isElection?: boolean }) => reason,
+    remedy: ({ node, isShutOut, isElection }) => {
+      if (isShutOut) return [step('If this node may return, run on a voter: ', hivemind`join-request approve ${node}`)]
+      if (isElection) return [step('This agent reaches all voters, so wait a few seconds for the election.')]
+      return [
+        step('See which voters this agent does not reach: ', hivemind`cp peers`, '.'),
+        step('Start them, or repair the network if they are up.'),
+        step('If they are lost for good, stop the agent of a survivor (', hivemind`agent stop`, '),'),
+        step('and run there: ', hivemind`recover plan DATA_DIRECTORY`)
+      ]
+    }
+  }),
+
+  'unreachable': defineProblem({
+    about: ['node'], reporter: 'voter', impact: 'outage',
+    severity: {
+      rule: 'critical for a voter, otherwise warning',
+      of: absent => 'node' in absent && absent.isVoter ? 'critical' : 'warning'
+    },
+    meaning: 'The node was stopped, does not answer, or is [shut out](../how-to/nodes.md#keep-absent-nodes-out).',
+    advice: 'Start its agent, or approve it. [Replace](../how-to/nodes.md#replace-a-dead-node) a lost voter, and ' +
+      '[remove](../how-to/nodes.md#remove-a-node) another lost node.',
+    cause: (absent: AbsentNode | AbsentNodes) =>
+      'node' in absent ? absenceText(absent) : `${absent.count} unreachable: ${absent.names.join(', ')}`,
+    remedy: absent => 'node' in absent ? absenceSteps(absent) : [
+      step('Start the nodes that are down: ', hivemind`node list`, '.'),
+      ...absent.hasQuorum ? [step('Remove nodes that will not return: ', hivemind`node remove NODE`)] : []
+    ]
+  }),
+
+  'disk-full': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'critical',
+    meaning: 'The disk with the data directory has no space or no inodes left. The agent keeps running, and starts ' +
+      'the roles that could not start when there is space.',
+    advice: '[Free some space](../how-to/disk-space.md#a-node-is-full).',
+    cause: ({ shortage }: { node: string, shortage: string }) => shortage,
+    remedy: ({ node }) => [step(`Free some space on ${node}.`), step('The agent goes on by itself.')]
+  }),
+
+  'running-out': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'warning',
+    meaning: 'Space, inodes, memory, processes, open files or conntrack entries are ' +
+      '[nearly used up](evidence.md#what-runs-out).',
+    advice: 'Free some, or raise the named limit.',
+    cause: ({ node, low }: { node: string, low: ReadonlyArray<{ kind: SupplyKind, name: string }> }) =>
+      `${node} is running out of ${low.map(({ name }) => name).join(', ')}`,
+    remedy: ({ node, low }) =>
+      [step(`On ${node}, ${[...new Set(low.map(({ kind }) => SUPPLIES[kind].advice))].join('; ')}`)]
+  }),
+
+  'capability-missing': defineProblem({
+    about: ['role'], reporter: 'voter', severity: 'warning',
+    meaning: 'No node provides a capability that the role requires.',
+    advice: 'Enable a role that has it.',
+    cause: ({ role, missing }: { role: string, missing: readonly string[] }) =>
+      `role ${role} requires ${missing.join(', ')}, which no node provides`,
+    remedy: () => [step('Enable a role with that capability, or start the nodes that hold one: ', hivemind`role list`)]
+  })
+}
+
+export const sharedProblem = problemFactory(SHARED_TYPES)
