@@ -4,7 +4,7 @@
  */
 import type { Metric } from '@hivemind/role'
 import { exposition } from '../../packages/node/agent/src/status/metrics.ts'
-import { backupMetrics } from '../../packages/roles/backup/src/problems.ts'
+import { backupMetrics } from '../../packages/roles/backup/src/monitoring/problems.ts'
 import { certificateMetrics } from '../../packages/roles/certificates/src/problems.ts'
 import { queryMetrics } from '../../packages/roles/dns/src/metrics.ts'
 import { fleetMetrics } from '../../packages/roles/fleet/src/metrics.ts'

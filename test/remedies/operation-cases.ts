@@ -1,5 +1,5 @@
 /** The problems of pools, backups and notices. */
-import { problemsOf } from '../../packages/roles/backup/src/problems.ts'
+import { problemsOf } from '../../packages/roles/backup/src/monitoring/problems.ts'
 import { World } from '../../packages/roles/backup/test/model.ts'
 import { backedUp, dropSnapshot } from '../../packages/roles/deployer/test/model/shop.ts'
 import {

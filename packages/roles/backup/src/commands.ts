@@ -7,11 +7,11 @@ import * as z from 'zod'
 import type { Config } from './config.ts'
 import { enable, enableInput } from './enable.ts'
 import { filesInput, sendFiles } from './files/request.ts'
-import { repairRemedy } from './health/damage.ts'
 import { hasOnlyDamagedBackups, presentBackups } from './health/generations.ts'
 import { ONLY_DAMAGED, readWhole, repair } from './health/orders.ts'
 import type { Holder } from './holder.ts'
-import { damageProblems, readOnlyProblem, roleProblems } from './problems.ts'
+import { repairStep } from './monitoring/problem-types.ts'
+import { damageProblems, readOnlyProblem, roleProblems } from './monitoring/problems.ts'
 import { awaitingUpload } from './release-snapshots.ts'
 import { unsavedImages, workingHosts } from './steps.ts'
 import { type Backup, type BackupView, CLUSTER, hasData, isRegular, type Subject } from './view.ts'
@@ -86,7 +86,7 @@ async function * followUpload (
     worker = await workerOf(holder, subject, context)
     if (worker.reader.damage !== undefined) {
       throw new Error(`the snapshot before release ${release} stays on its node while the repository is damaged. ` +
-        `Nothing was changed. ${repairRemedy(subject)}`)
+        `Nothing was changed. ${repairStep(subject).text}`)
     }
     const failure = worker.failures.get('upload-snapshot')
     if (failure !== undefined && failure.tries > triesMax) {

@@ -10,7 +10,7 @@ import { asksOf } from './commands.ts'
 import { config } from './config.ts'
 import { Holder } from './holder.ts'
 import { backupLosses } from './losses.ts'
-import { backupMetrics, NOT_ENABLED, problemsOf } from './problems.ts'
+import { backupMetrics, notEnabled, problemsOf } from './monitoring/problems.ts'
 import { resticStore } from './store.ts'
 import { READ_KINDS, READ_TOPICS, selectView } from './view.ts'
 
@@ -49,5 +49,7 @@ export const role = defineRole({
 /** For the catalogue: nobody but an admin may hide that backups fail, or that nothing carries out a schedule. */
 export const monitoring = {
   adminOnly: true,
-  serves: [{ kind: 'vm', having: 'backup', noun: 'backup schedule', list: 'volume list', problem: NOT_ENABLED }]
+  serves: [{ kind: 'vm', having: 'backup', noun: 'backup schedule', list: 'volume list', problem: notEnabled() }]
 }
+
+export { problemTypes } from './monitoring/problem-types.ts'

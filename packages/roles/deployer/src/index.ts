@@ -76,3 +76,5 @@ export const role = deployerRole(new OrderQueue(steadyNow, () => performance.now
 
 /** For the catalogue: applications are reported as unattended while no node holds this role. */
 export const monitoring = { serves: [{ kind: 'hivemind-app', noun: 'application', list: 'app list' }] }
+
+export { problemTypes } from './problem-types.ts'

@@ -73,3 +73,5 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
 })
 
 export const role = fleetRole(new FleetHolder())
+
+export { problemTypes } from './problem-types.ts'

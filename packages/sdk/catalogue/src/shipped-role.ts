@@ -1,6 +1,6 @@
 /** An entry of the catalogue. */
 import type { AskPermission, RoleCommands } from '@hivemind/api'
-import type { ProblemTraits, ProblemType } from '@hivemind/base'
+import type { ProblemTraits, ProblemType, RaisedProblem } from '@hivemind/base'
 
 /** What voters know about a type of problem, whatever a report says. */
 export type DeclaredProblem = ProblemTraits & Pick<ProblemType, 'about' | 'reporter'>
@@ -28,7 +28,7 @@ export interface Served {
   readonly noun: string
   readonly list: string
   /** What is reported instead of the outage `unserved`, if the resources keep working without the role. */
-  readonly problem?: { readonly type: string, readonly severity: 'warning', readonly remedy: string }
+  readonly problem?: Pick<RaisedProblem, 'type' | 'severity' | 'remedy' | 'steps'>
 }
 
 export interface ShippedRole {

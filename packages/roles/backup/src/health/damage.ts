@@ -28,6 +28,3 @@ export async function writeHealth (
   if (repository === undefined) throw new Error(`${name} has no repository`)
   await resources.change(repository, ({ definition }) => ({ definition: { ...definition, health } }), { reason })
 }
-
-export const repairRemedy = (subject: string): string =>
-  `Begin a new repository beside it, which deletes nothing: hivemind backup repair ${subject}`

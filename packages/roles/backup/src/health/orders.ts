@@ -2,8 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { incomplete } from '@hivemind/role'
 import type { Holder } from '../holder.ts'
+import { repairStep } from '../monitoring/problem-types.ts'
 import type { BackupContext, Worker } from '../worker.ts'
-import { newHealth, repairRemedy, writeHealth } from './damage.ts'
+import { newHealth, writeHealth } from './damage.ts'
 import { generationOf, hasOnlyDamagedBackups, presentFolder } from './generations.ts'
 
 const POLL_MS = 200
@@ -35,7 +36,7 @@ export async function readWhole (holder: Holder, worker: Worker, context: Backup
     await delay(POLL_MS, null, { signal: context.signal })
   }
   const { damage } = reader
-  if (damage !== undefined) return { subject, outcome: 'damaged', cause: damage, remedy: repairRemedy(subject) }
+  if (damage !== undefined) return { subject, outcome: 'damaged', cause: damage, remedy: repairStep(subject).text }
   if (hasOnlyDamagedBackups(worker.subject)) {
     const remedy = worker.subject.sources.length > 0
       ? `Make a new one: hivemind app backup ${subject}`

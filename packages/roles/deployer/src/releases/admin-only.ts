@@ -1,6 +1,6 @@
 /** What an order has to check and to say when volumes, networks or routes pass between operators and admins. Pure. */
 import { GUEST_KINDS, isMarked } from '@hivemind/contracts'
-import type { ResourceRow } from '@hivemind/role'
+import { type ResourceRow, shellLine } from '@hivemind/role'
 import { listed } from '../lists.ts'
 import { cloneSpec } from '../rollout/shadows/clone.ts'
 import type { NamedSpec } from '../state/applications.ts'
@@ -63,11 +63,11 @@ function adoptionRefusals (
     .filter(row => row.kind === GUEST_KINDS.network ? !isVouchedFor(row) : !isTrusted(row, app, snapshot))
   return [...new Set([
     ...doubtful.map(row => `${app} is admin-only, and an operator may have prepared ${labelOf(row)}. Remove it, or ` +
-      `check it and hand it over: ${handOverCommand(row, app)}`),
+      `check it and hand it over: ${shellLine(handOverCommand(row, app))}`),
     ...listed('the shadow needs the names of these resources, so remove them', rowsOf(cloned, snapshot).map(labelOf)),
     ...[...parts, ...cloned].flatMap(part => strangersIn(part, snapshot).map(guest =>
       `${app} is admin-only, and the guest ${guest.name} would share ${labelOf(part)}. Remove that guest, or check ` +
-      `it and close it to operators: ${admitCommand(guest)}`))
+      `it and close it to operators: ${shellLine(admitCommand(guest))}`))
   ])]
 }
 

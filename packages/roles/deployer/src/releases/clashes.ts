@@ -3,7 +3,7 @@
  * The order is refused then, instead of failing in its rollout. Pure.
  */
 import { GUEST_KINDS, matchText, POOL, ROUTE, routeClaimProblem } from '@hivemind/contracts'
-import type { ResourceRow } from '@hivemind/role'
+import { type ResourceRow, shellLine } from '@hivemind/role'
 import { runtimeProblem, upgradeProblems } from '../compat.ts'
 import { settingsClash } from '../rollout/resources/route-settings.ts'
 import { ROUTED_REPLICAS_MAX } from '../rollout/services/replica-set.ts'
@@ -50,7 +50,7 @@ function describeOwner (row: ResourceRow, app: string): string {
   return owner !== undefined
     ? `${kind}/${name} belongs to the application ${owner}`
     : `${kind}/${name} exists, and is not part of the application. Remove it, or check it and, as an admin, ` +
-      `hand it over: ${handOverCommand(row, app)}`
+      `hand it over: ${shellLine(handOverCommand(row, app))}`
 }
 
 function routeProblem (ingress: Ingress, app: string, snapshot: Snapshot): string | null {

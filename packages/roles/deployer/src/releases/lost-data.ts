@@ -1,8 +1,8 @@
 /** What the plan of an order says about volumes whose data is out of reach, or is about to be passed over. Pure. */
 import { adviceText, type DataSources, recoveryAdvice, restoreCommand } from '@hivemind/contracts'
-import { shellLine } from '@hivemind/role'
+import { remedyText, shellLine } from '@hivemind/role'
 import { supportsProtectedVolumes } from '../compat.ts'
-import { removalRemedy } from '../rollout/problems.ts'
+import { removalSteps } from '../problem-types.ts'
 import { needsRestore } from '../rollout/resources/restores.ts'
 import { type NamedSpec, servicesOf } from '../state/applications.ts'
 import { sourcesOf } from '../state/data-sources.ts'
@@ -52,6 +52,6 @@ function emptyStartWarnings (volume: DataSources): readonly string[] {
 /** A replica with volumes is removed only when it has certainly stopped, so waiting does not end such a removal. */
 export function removalObstacles (app: string, snapshot: Snapshot): readonly string[] {
   if (snapshot.applications.get(app)?.app.removing !== true) return []
-  const left = snapshot.replicasOf(app).find(one => one.isPinned && one.node?.reachable === false)
-  return left === undefined ? [] : [`its removal waits for ${left.node?.name}. ${removalRemedy(left, app)}`]
+  const node = snapshot.replicasOf(app).find(one => one.isPinned && one.node?.reachable === false)?.node?.name
+  return node === undefined ? [] : [`its removal waits for ${node}. ${remedyText(removalSteps(app, node))}`]
 }

@@ -1,11 +1,9 @@
-/**
- * The problems that the deployer reports about an application, each with its remedy. They follow from its plan. Pure.
- */
-
+/** Finds the problems of an application, which follow from its plan. Pure. */
 import {
-  type DataSources, fitsArchitecture, GUEST_KINDS, GUEST_TOPICS, hasOtherSource, isMoving, lifeOf, recoveryAdvice
+  fitsArchitecture, GUEST_KINDS, GUEST_TOPICS, hasOtherSource, isMoving, lifeOf, recoveryAdvice
 } from '@hivemind/contracts'
-import type { MemberRow, Problem } from '@hivemind/role'
+import type { Problem, Step } from '@hivemind/role'
+import { problem, type ReplicaObstacle } from '../problem-types.ts'
 import { type ServiceVersion, servicesOf } from '../state/applications.ts'
 import { colocatedGroups } from '../state/colocation.ts'
 import { sourcesOf } from '../state/data-sources.ts'
@@ -24,20 +22,10 @@ import { snapshotProblems } from './snapshots/status.ts'
 export function problemsOf (
   { rollout, services: plans }: ApplicationPlan, refusal: string | undefined
 ): readonly Problem[] {
-  const object = `app/${rollout.name}`
-  if (plans === null) {
-    return [{
-      type: 'app-unreadable', object, severity: 'critical',
-      cause: `a resource of ${rollout.name} is missing or invalid, so its replicas are left as they are`,
-      remedy: 'Apply it again: hivemind apply'
-    }]
-  }
-  const refused: Problem[] = refusal === undefined ? [] : [{
-    type: 'app-write-refused', object, severity: 'warning', cause: refusal,
-    remedy: 'Remove or rename what is in the way. The write is tried again by itself.'
-  }]
+  const app = rollout.name
+  if (plans === null) return [problem('app-unreadable', `app/${app}`, { app })]
   return [
-    ...refused,
+    ...refusal === undefined ? [] : [problem('app-write-refused', `app/${app}`, refusal)],
     ...releaseFailed(rollout),
     ...releaseStopped(rollout),
     ...snapshotProblems(rollout),
@@ -47,12 +35,11 @@ export function problemsOf (
 }
 
 /** The way back for the lost volumes of a first release. Once a release serves, `replicas-missing` tells that. */
-function firstReleaseRemedy ({ name, application, snapshot, clock }: RolloutState): string | undefined {
+function firstReleaseRecovery ({ name, application, snapshot, clock }: RolloutState): readonly Step[] | undefined {
   if (application?.app.serving !== 0) return undefined
   const mounts = servicesOf(application, application.app.wanted).flatMap(({ spec }) => spec.volumes)
   const sources = sourcesOf(name, mounts, snapshot, clock.now)
-  const advice = recoveryAdvice(sources.filter(one => one.disk.state !== 'removed' || hasOtherSource(one)))
-  return advice && `${advice.remedy.replace(/\.$/, '')}. Then run: hivemind apply`
+  return recoveryAdvice(sources.filter(one => one.disk.state !== 'removed' || hasOtherSource(one)))?.steps
 }
 
 function releaseFailed (rolloutState: RolloutState): readonly Problem[] {
@@ -60,25 +47,18 @@ function releaseFailed (rolloutState: RolloutState): readonly Problem[] {
   const { rollout, serving = 0 } = application?.app ?? {}
   if (rollout?.failure === undefined || isRemoving) return []
   const { service, reason, replica } = rollout.failure
-  const state = serving === 0 ? 'has failed' : `has failed, and ${serving} serves`
-  const caution = rollout.hasRunJob === true ? '; a job had begun, so the data may have changed' : ''
-  const output = replica === '' ? '' : ` (its output: hivemind app logs ${name} ${service})`
-  return [{
-    type: 'release-failed', object: `app/${name}`, severity: 'warning', since: rollout.since,
-    cause: `release ${rollout.release} ${state}: ${service}: ${reason}${caution}`,
-    remedy: firstReleaseRemedy(rolloutState) ?? `Correct it${output}, and run: hivemind apply`
-  }]
+  return [problem('release-failed', `app/${name}`, {
+    app: name, release: rollout.release, serving, service, reason, hasRunJob: rollout.hasRunJob === true,
+    hasOutput: replica !== '', recovery: firstReleaseRecovery(rolloutState)
+  }, { since: rollout.since })]
 }
 
 /** A shadow has kept a release from being promoted. The person who ordered it may believe that it serves. */
 function releaseStopped ({ name, application, isRemoving }: RolloutState): readonly Problem[] {
-  const { rollout, serving, wanted, shadow } = application?.app ?? {}
+  const { rollout, serving = 0, wanted, shadow } = application?.app ?? {}
   if (rollout?.outcome !== 'shadowed' || rollout.release !== wanted || shadow?.promote !== true || isRemoving) return []
-  return [{
-    type: 'release-stopped', object: `app/${name}`, severity: 'warning', since: rollout.since,
-    cause: `release ${wanted} was stopped by its shadow, and ${serving} serves: ${rollout.shadow?.reason}`,
-    remedy: `See why (hivemind app show ${name}), correct it, and run: hivemind apply`
-  }]
+  const stop = { app: name, release: rollout.release, serving, reason: rollout.shadow?.reason ?? '' }
+  return [problem('release-stopped', `app/${name}`, stop, { since: rollout.since })]
 }
 
 function rolloutStalls (plans: readonly ServicePlan[], rollout: RolloutState): readonly Problem[] {
@@ -87,32 +67,29 @@ function rolloutStalls (plans: readonly ServicePlan[], rollout: RolloutState): r
   if (application === undefined && plans.length === 0) return []
   const limitMs = isRemoving ? LIMITS_MS.ending : LIMITS_MS.stalled
   if ((phase !== 'starting' && !isRemoving) || !clock.hasLasted(`stalled ${name} ${release}`, limitMs)) return []
+  return [isRemoving ? stalledRemoval(plans, name) : stalledStart(plans, rollout)]
+}
+
+function stalledRemoval (plans: readonly ServicePlan[], app: string): Problem {
   const [left] = plans.flatMap(({ retiring }) => retiring)
+  return problem('rollout-stalls', `app/${app}`, {
+    phase: 'removing', app, left: left && { replica: left.row.name, node: left.node?.name },
+    absentNode: left?.node?.reachable === false ? left.node.name : undefined
+  }, { dependsOn: absentNodeOf(left) })
+}
+
+function stalledStart (plans: readonly ServicePlan[], rollout: RolloutState): Problem {
+  const { name: app, release, application } = rollout
   const late = plans.find(({ isDone }) => !isDone)
-  const cause = isRemoving
-    ? `it is not removed yet${left === undefined ? '' : `: ${left.row.name} on ${left.node?.name} has not stopped`}`
-    : `release ${release} is stuck${late === undefined ? '' : `: ${late.service.name}: ${noteOf(late)}`}`
-  const remedy = isRemoving ? removalRemedy(left, name) : firstReleaseRemedy(rollout) ?? startRemedy(plans, rollout)
-  const waiting = isRemoving ? left : late?.replicas.find(({ node }) => node?.reachable === false)
-  const dependsOn = absentNodeOf(waiting)
-  return [{ type: 'rollout-stalls', object: `app/${name}`, severity: 'warning', cause, remedy, dependsOn }]
+  const job = plans.flatMap(({ replicas }) => replicas).find(one => one.isJob && mayBeRunning(one, rollout))
+  return problem('rollout-stalls', `app/${app}`, {
+    phase: 'starting', app, release, isFirst: (application?.app.serving ?? 0) === 0, runningJob: job?.row.name,
+    late: late && { service: late.service.name, note: noteOf(late) }, recovery: firstReleaseRecovery(rollout)
+  }, { dependsOn: absentNodeOf(late?.replicas.find(({ node }) => node?.reachable === false)) })
 }
 
 const absentNodeOf = (replica: Replica | undefined): readonly string[] =>
   replica?.node?.reachable === false ? [`node/${replica.node.name}`] : []
-
-export const removalRemedy = (left: Replica | undefined, app: string): string => left?.node?.reachable === false
-  ? `Bring that node back. If it is lost for good: hivemind node remove ${left.node.name} --force --reason TEXT`
-  : `See what is left: hivemind app show ${app}`
-
-/** A rollback does not always help: a first release has nothing to go back to, and a hanging job would run on. */
-function startRemedy (plans: readonly ServicePlan[], rollout: RolloutState): string {
-  const { serving = 0 } = rollout.application?.app ?? {}
-  const job = plans.flatMap(({ replicas }) => replicas).find(one => one.isJob && mayBeRunning(one, rollout))
-  const next = job !== undefined ? `If its job hangs, end it: hivemind vm stop ${job.row.name}`
-    : serving === 0 ? 'Correct it, and run: hivemind apply' : `To go back: hivemind app rollback ${rollout.name}`
-  return `See why (hivemind app show ${rollout.name}). ${next}`
-}
 
 /** A service has fewer working replicas than it needs. A revision on trial makes its release fail instead. */
 function replicasMissing (plan: ServicePlan, rollout: RolloutState): readonly Problem[] {
@@ -124,14 +101,11 @@ function replicasMissing (plan: ServicePlan, rollout: RolloutState): readonly Pr
   const replica = next.members.find(one => gates.get(one)?.isPassed === false)
   const moves = replica !== undefined && replica.phase !== 'unknown' && isMoving(lifeOf(replica.row))
   const isDown = passed === 0 && !moves && next.leaving.every(({ phase }) => phase !== 'running')
-  const remedy = remedyFor(target, replica, rollout)
-  const replaced = next.leaving.find(({ health }) => health === 'unhealthy')
-  const origin = replaced === undefined ? '' : `${replaced.row.name} fails its health check; `
-  return [{
-    type: 'replicas-missing', object: `app/${rollout.name}/${name}`, severity: isDown ? 'critical' : 'warning', remedy,
-    dependsOn: dependenciesOf(target, replica, rollout),
-    cause: `${passed} of ${next.wanted} replicas work: ${origin}${replica?.row.name ?? name}: ${noteOf(plan)}`
-  }]
+  return [problem('replicas-missing', `app/${rollout.name}/${name}`, {
+    app: rollout.name, service: name, passed, wanted: next.wanted, isDown, replica: replica?.row.name ?? name,
+    note: noteOf(plan), replaced: next.leaving.find(({ health }) => health === 'unhealthy')?.row.name,
+    obstacle: obstacleOf(target, replica, rollout)
+  }, { dependsOn: dependenciesOf(target, replica, rollout) })]
 }
 
 /** A replica keeps failing its health check. A single restart may be an accident, and is not reported. */
@@ -144,11 +118,8 @@ function replicaRestarts (
   if (worst === undefined) return []
   const isOver = restarted.every(({ health }) => health === 'healthy') &&
     clock.hasLasted(`recovered ${app} ${name}`, LIMITS_MS.recovered)
-  return [{
-    type: 'replica-restarts', object: `app/${app}/${name}`, severity: isOver ? 'info' : 'warning',
-    cause: `${worst.row.name} was restarted ${healingRestartsOf(worst)} times, because it kept failing its health check`,
-    remedy: `Read its output (hivemind app logs ${app} ${name}), and correct the service or its health check.`
-  }]
+  const found = { app, service: name, replica: worst.row.name, restarts: healingRestartsOf(worst), isOver }
+  return [problem('replica-restarts', `app/${app}/${name}`, found)]
 }
 
 /** The objects whose problem would explain why a replica does not work. */
@@ -170,36 +141,22 @@ function hasFormerCopy (volume: string, snapshot: RolloutState['snapshot']): boo
     .some(fact => fact?.kept?.name === volume && fact.kept.id !== present)
 }
 
-/** A replica runs only beside its volumes, so another node is of use only if a standby brings the data there. */
-function placingRemedy (
-  app: string, sources: readonly DataSources[], eligible: readonly MemberRow[], correction: string
-): string {
-  const show = `See what it waits for: hivemind app show ${app}`
-  const volume = sources.find(({ disk }) => disk.state === 'intact')
-  if (volume === undefined) return `Add a node that can run it, or make room on one. ${show}`
-  const other = eligible.find(({ id, reachable }) => reachable && id === volume.standby?.node.id)
-  const remedy = `Its volumes are on ${volume.disk.node}. ${correction}`
-  return other === undefined
-    ? `${remedy}. ${show}`
-    : `${remedy}, or bring them to ${other.name}, which loses nothing: hivemind volume promote ${volume.name}`
-}
-
-/** The remedy for missing replicas: get lost volumes back, make room, or read the output. */
-function remedyFor (
+function obstacleOf (
   { name, spec }: ServiceVersion, replica: Replica | undefined, { name: app, snapshot, target, clock }: RolloutState
-): string {
+): ReplicaObstacle {
   const group = colocatedGroups([...target.values()]).find(services => services.some(one => one.name === name)) ?? []
   const sources = sourcesOf(app, group.flatMap(one => one.spec.volumes), snapshot, clock.now)
-  const advice = recoveryAdvice(sources)
+  const recovery = recoveryAdvice(sources)?.steps
   const node = replica?.phase === 'unknown' && replica.isPinned ? replica.node?.name : undefined
-  if (node !== undefined) return `Its volumes are on ${node}. ${advice?.remedy ?? 'Bring that node back.'}`
-  if (advice !== undefined) return advice.remedy
+  if (node !== undefined) return { type: 'absent-node', node, recovery }
+  if (recovery !== undefined) return { type: 'lost-volumes', recovery }
+  if (replica?.phase !== 'placing') return { type: 'program' }
   const home = sources.find(({ disk }) => disk.state === 'intact')
-  const found = snapshot.nodeArchitecture(snapshot.view.members.find(one => one.name === home?.disk.node)?.id ?? '')
-  const correction = fitsArchitecture(snapshot.imageArchitecture(spec.image), found)
-    ? 'Give that node the capacity and the tags that it needs'
-    : `Apply it with "platform: linux/${found}" for the processor of that node`
-  return replica?.phase === 'placing'
-    ? placingRemedy(app, sources, snapshot.eligibleNodes(spec), correction)
-    : `Read its output (hivemind app logs ${app} ${name}), then try: hivemind app restart ${app} ${name}`
+  if (home === undefined) return { type: 'no-node' }
+  const found = snapshot.nodeArchitecture(snapshot.view.members.find(one => one.name === home.disk.node)?.id ?? '')
+  const standby = snapshot.eligibleNodes(spec).find(({ id, reachable }) => reachable && id === home.standby?.node.id)
+  return {
+    type: 'unfit-node', node: home.disk.node, volume: home.name, standbyNode: standby?.name,
+    architecture: fitsArchitecture(snapshot.imageArchitecture(spec.image), found) ? undefined : found
+  }
 }

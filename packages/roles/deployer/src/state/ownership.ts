@@ -7,7 +7,7 @@ import {
   ADMIN_ONLY_MARK, BACKUP_RECORD, GUEST_KINDS, handedTo, isHandedOver, isMarked, newestBackupFirst, ROUTE, readRows,
   volumeResourceName
 } from '@hivemind/contracts'
-import type { Caller, ResourceRow } from '@hivemind/role'
+import { type Caller, type CommandWords, hivemind, type ResourceRow } from '@hivemind/role'
 import { type NamedSpec, servicesOf } from './applications.ts'
 import { ingressesOf, networkName, originalOf, TAGS, volumeResource } from './names.ts'
 import { volumesOf } from './preview-volumes.ts'
@@ -119,12 +119,12 @@ export function lenderOf (row: ResourceRow, snapshot: Snapshot): string | undefi
 }
 
 /** An admin may paste this into a shell, so it leaves out the unusual tags that an operator may have chosen. */
-const tagsOption = (tags: ResourceRow['tags']): string =>
-  `--tags ${Object.entries(tags).map(pair => pair.join('=')).filter(text => /^[\w./=-]+$/.test(text)).join()}`
+const tagList = (tags: ResourceRow['tags']): string =>
+  Object.entries(tags).map(pair => pair.join('=')).filter(text => /^[\w./=-]+$/.test(text)).join()
 
-export const handOverCommand = (row: ResourceRow, app: string): string => row.kind === GUEST_KINDS.guest
-  ? `hivemind vm define ${row.name} ${tagsOption({ ...row.tags, [TAGS.app]: app })}`
-  : `hivemind resource change ${labelOf(row)} ${tagsOption({ ...row.tags, ...handedTo(app) })}`
+export const handOverCommand = (row: ResourceRow, app: string): CommandWords => row.kind === GUEST_KINDS.guest
+  ? hivemind`vm define ${row.name} --tags ${tagList({ ...row.tags, [TAGS.app]: app })}`
+  : hivemind`resource change ${labelOf(row)} --tags ${tagList({ ...row.tags, ...handedTo(app) })}`
 
-export const admitCommand = ({ name, tags }: ResourceRow): string =>
-  `hivemind vm define ${name} ${tagsOption({ ...tags, ...ADMIN_ONLY_MARK })}`
+export const admitCommand = ({ name, tags }: ResourceRow): CommandWords =>
+  hivemind`vm define ${name} --tags ${tagList({ ...tags, ...ADMIN_ONLY_MARK })}`

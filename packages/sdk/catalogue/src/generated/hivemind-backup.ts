@@ -36,5 +36,5 @@ export const hivemindBackup: ShippedRole = {
   ],
   actions: [],
   commands: [],
-  monitoring: {"adminOnly":true,"serves":[{"kind":"vm","having":"backup","noun":"backup schedule","list":"volume list","problem":{"type":"backups-stopped","severity":"warning","remedy":"Remove the schedules, or choose a repository, with --keys-file for S3: hivemind backup enable REPOSITORY --recovery-key-file FILE"}}]}
+  monitoring: {"adminOnly":true,"serves":[{"kind":"vm","having":"backup","noun":"backup schedule","list":"volume list","problem":{"type":"backups-stopped","severity":"warning","remedy":"Remove the schedules, or choose a repository, with --keys-file for S3: hivemind backup enable REPOSITORY --recovery-key-file FILE","steps":[{"text":"Remove the schedules, or choose a repository, with --keys-file for S3: hivemind backup enable REPOSITORY --recovery-key-file FILE","command":["hivemind","backup","enable","REPOSITORY","--recovery-key-file","FILE"]}]}}]}
 }

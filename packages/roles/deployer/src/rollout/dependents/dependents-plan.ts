@@ -4,6 +4,7 @@
  */
 import type { Problem } from '@hivemind/role'
 import type { Failure } from '../../kinds.ts'
+import { problem } from '../../problem-types.ts'
 import { operationsOf, type Planned } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import type { ServicePlan } from '../services/service-plan.ts'
@@ -40,17 +41,12 @@ export function planDependents (plans: readonly ServicePlan[], rollout: RolloutS
     all.push(...own)
   }
   const having = (state: Retest['state']) => [...retests].filter(([, retest]) => retest.state === state)
-  const [failure] = having('broken').map(([service, { problem }]) =>
-    ({ service, replica: '', reason: `${service} depends on what has changed, and no longer works: ${problem}` }))
-  const problems = having('failed').map(([service, { problem }]) => dependentFails(rollout.name, service, problem))
+  const [failure] = having('broken').map(([service, { problem: why }]) =>
+    ({ service, replica: '', reason: `${service} depends on what has changed, and no longer works: ${why}` }))
+  const problems = having('failed').map(([service, { problem: why }]) =>
+    problem('dependent-fails', `app/${rollout.name}/${service}`, { app: rollout.name, service, why }))
   return { retests, failure, problems, operations: operationsOf(all) }
 }
 
 export const hasRetest = ({ retests }: DependentsPlan, state: Retest['state']): boolean =>
   [...retests.values()].some(retest => retest.state === state)
-
-const dependentFails = (app: string, service: string, problem: string): Problem => ({
-  type: 'dependent-fails', object: `app/${app}/${service}`, severity: 'critical',
-  cause: `a service that it depends on was changed or stopped, and ${problem}`,
-  remedy: `See whether those services run (hivemind app show ${app}), and read: hivemind app logs ${app} ${service}`
-})

@@ -4,6 +4,7 @@ import {
   ADMIN_ONLY_MARK, ADMIN_ONLY_TAG, GUEST_KINDS, HANDED_OVER_TAG, isStrictlyMarked, LENIENT_MARK, lifeOf, membershipOf
 } from '@hivemind/contracts'
 import type { Problem, ResourceRow } from '@hivemind/role'
+import { problem } from '../../problem-types.ts'
 import {
   admitCommand, handOverCommand, hasLeftClosedVolumes, isAdminOnly, isAmong, isTrusted, isVouchedFor, labelOf, lenderOf,
   partsIn, strangersIn
@@ -70,14 +71,12 @@ function untag (row: ResourceRow, names: readonly string[]): Operation[] {
   return retag(row, tags, 'its application is open to operators')
 }
 
-const doubtfulProblem = (row: ResourceRow, app: string): Problem => ({
-  type: 'owner-unconfirmed', object: labelOf(row), severity: 'warning', adminOnly: true,
-  cause: `${row.name} has the tag of the admin-only application ${app}, but an operator may have prepared it`,
-  remedy: `Remove it, or check it and hand it over: ${handOverCommand(row, app)}`
-})
+function doubtfulProblem (row: ResourceRow, app: string): Problem {
+  const object = `${row.kind === GUEST_KINDS.guest ? 'vm' : 'network'}/${row.name}` as const
+  return problem('owner-unconfirmed', object, { app, name: row.name, handOver: handOverCommand(row, app) })
+}
 
-const strangerProblem = (guest: ResourceRow, part: ResourceRow, app: string): Problem => ({
-  type: 'guest-unconfirmed', object: labelOf(guest), severity: 'warning', adminOnly: true,
-  cause: `${guest.name} has ${labelOf(part)} of the admin-only application ${app}, and no admin has confirmed that`,
-  remedy: `Remove the guest, or check it and confirm it: ${admitCommand(guest)}`
-})
+function strangerProblem (guest: ResourceRow, part: ResourceRow, app: string): Problem {
+  const found = { app, guest: guest.name, part: labelOf(part), admit: admitCommand(guest) }
+  return problem('guest-unconfirmed', `vm/${guest.name}`, found)
+}

@@ -2,6 +2,7 @@
 import { isOpenRun } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { type Run, runName } from '../../kinds.ts'
+import { problem } from '../../problem-types.ts'
 
 export const RUNS_KEPT = 20
 /** A problem lasts at least this long. The next run of a frequent job would otherwise end it unnoticed. */
@@ -32,19 +33,11 @@ function unresolved (state: Run['state'], runs: readonly Run[]): Run | undefined
 
 export function jobProblems (app: string, service: string, runs: readonly Run[]): readonly Problem[] {
   const own = runs.filter(isJobRun)
-  const [failed, missed] = [unresolved('failed', own), unresolved('missed', own)]
-  const about = ({ at, endedAt = at }: Run) =>
-    ({ object: `app/${app}/${service}`, severity: 'warning', since: endedAt }) as const
-  const again = `then run it again: hivemind app trigger ${app} ${service}`
-  return [
-    ...failed === undefined ? [] : [{
-      type: 'job-failed', ...about(failed), cause: `run ${failed.number} has failed: ${failed.note}`,
-      remedy: `Read its output (hivemind app logs ${app} --replica ${runName(failed)}), ${again}`
-    }],
-    ...missed === undefined ? [] : [{
-      type: 'job-missed', ...about(missed),
-      cause: `run ${missed.number} of ${new Date(missed.at).toISOString()} was missed: ${missed.note}`,
-      remedy: `See what was in its way (hivemind app runs ${app} ${service}), ${again}`
-    }]
-  ]
+  return (['failed', 'missed'] as const).flatMap(state => {
+    const run = unresolved(state, own)
+    if (run === undefined) return []
+    const { number, note, at, endedAt: since = at } = run
+    const found = { app, service, number, note, at, replica: runName(run) }
+    return problem(`job-${state}`, `app/${app}/${service}`, found, { since })
+  })
 }

@@ -1,6 +1,7 @@
 /** What people learn about the snapshots before releases, and which backup `--before-release` means. Pure. */
 import { BACKUP_RECORD, type Backup, type ReleaseSnapshot, type ReleaseSnapshotStatus } from '@hivemind/contracts'
 import { notFound, type Problem } from '@hivemind/role'
+import { problem } from '../../problem-types.ts'
 import { readRow } from '../../state/applications.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
@@ -54,9 +55,5 @@ export function snapshotProblems ({ name, application, snapshot, isRemoving }: R
     state === 'dropped' &&
     !dataBackups(name, snapshot).some(one => one.beforeRelease === undefined && one.changedIndex > changedIndex))
   if (dropped === undefined) return []
-  return [{
-    type: 'snapshot-dropped', object: `app/${name}`, severity: 'warning',
-    cause: `the snapshot before release ${dropped.release} was dropped before its upload: ${dropped.reason}`,
-    remedy: `Only earlier backups can undo that release. If the data is right, save it: hivemind app backup ${name}`
-  }]
+  return [problem('snapshot-dropped', `app/${name}`, { app: name, release: dropped.release, reason: dropped.reason })]
 }

@@ -1,0 +1,114 @@
+/** The types of problems that the role reports. Pure. */
+import { BACKUP_ROLE } from '@hivemind/contracts'
+import { type CommandWords, defineProblem, hivemind, problemFactory, type Step, step } from '@hivemind/role'
+
+/** What gets backed up. */
+const SUBJECTS = ['app', 'volume', 'vm', 'cluster'] as const
+export type SubjectObject = `${typeof SUBJECTS[number]}${'' | `/${string}`}`
+
+interface OfSubject { readonly subject: string }
+/** Only S3 takes a keys file. The location itself is left out, because viewers read problems. */
+export interface OfRepository { readonly isS3: boolean }
+
+type Stop = { readonly lacks: 'role' | 'repository' } | { readonly lacks: 'secrets', readonly why: string }
+const STOPS = { role: 'the role is not enabled', repository: 'there is no repository' } as const
+
+const keysFiles = (isS3: boolean): readonly string[] => isS3 ? ['FILE'] : []
+
+const enableCommand = (isS3 = false): CommandWords =>
+  hivemind`backup enable REPOSITORY --keys-file ${keysFiles(isS3)} --recovery-key-file FILE`
+
+export const repairStep = (subject: string): Step =>
+  step('Begin a new repository beside it, which deletes nothing: ', hivemind`backup repair ${subject}`)
+
+/** The type for an activity that keeps failing. */
+const failure = (meaning: string, predicate: string) => defineProblem({
+  about: SUBJECTS, severity: 'warning', meaning,
+  advice: 'Remove the cause. The role tries again.',
+  cause: ({ subject, why }: OfSubject & OfRepository & { why: string }) => `${subject} ${predicate}: ${why}`,
+  remedy: ({ isS3 }) => [
+    step('Remove the cause; it is tried again by itself.'),
+    step('If the place or keys have changed: ', enableCommand(isS3))
+  ]
+})
+
+export const problemTypes = {
+  'backups-stopped': defineProblem({
+    about: ['role'], severity: 'warning',
+    meaning: 'Something has a backup schedule while the role is off, there is no repository, or the role cannot read ' +
+      'secrets.',
+    advice: "Run `backup enable`, or check the role's node.",
+    cause: (stop: Stop) => `no backups are made: ${stop.lacks === 'secrets' ? stop.why : STOPS[stop.lacks]}`,
+    remedy: ({ lacks }) => [{
+      role: step('Remove the schedules, or choose a repository, with --keys-file for S3: ', enableCommand()),
+      repository: step('Choose one, with --keys-file for S3: ', enableCommand()),
+      secrets: step('The role needs a voter that can read secrets: ', hivemind`role show ${BACKUP_ROLE}`)
+    }[lacks]]
+  }),
+
+  'backups-read-only': defineProblem({
+    about: ['role'], severity: 'warning',
+    meaning: 'After a restore, a recovery or `--read-only`, no backups are made.',
+    advice: 'If no other cluster writes there, run `backup enable --yes`.',
+    cause: (_: OfRepository) =>
+      'this cluster makes no backups: after a restore, a recovery or --read-only, it only reads the repository',
+    remedy: ({ isS3 }) => [step(
+      'If no other cluster writes there, confirm it: ',
+      hivemind`backup enable REPOSITORY --keys-file ${keysFiles(isS3)} --recovery-key-file FILE --yes`
+    )]
+  }),
+
+  'backup-overdue': defineProblem({
+    about: SUBJECTS, severity: 'warning',
+    meaning: 'The last backup is older than two intervals and ten minutes.',
+    advice: 'Run `app backup`, which shows what fails.',
+    cause: ({ subject, lastAt }: OfSubject & { lastAt: number | undefined }) => lastAt === undefined
+      ? `${subject} has data that was never backed up`
+      : `the last backup of ${subject} is from ${new Date(lastAt).toISOString()}`,
+    remedy: ({ subject }) => [step('Make one, which also shows what fails: ', hivemind`app backup ${subject}`)]
+  }),
+
+  'backup-failed': failure('A backup has failed twice in a row.', 'cannot be backed up'),
+  'snapshot-upload-failed': failure(
+    'The snapshot before a release cannot be uploaded, so only its node has it.',
+    'has a snapshot that cannot be uploaded'
+  ),
+  'image-backup-failed': failure('Images cannot be saved.', 'has images that cannot be backed up'),
+  'image-restore-failed': failure('Images cannot be restored.', 'has images that cannot be restored'),
+  'backup-prune-failed': failure('Old backups cannot be deleted.', 'has old backups that cannot be deleted'),
+
+  'backup-missing': defineProblem({
+    about: SUBJECTS, severity: 'warning',
+    meaning: 'The repository lacks backups that the cluster lists.',
+    advice: 'Bring its files back, or run `backup enable --forget-missing`.',
+    cause: ({ subject, missing }: OfSubject & OfRepository & { missing: number }) =>
+      `the repository of ${subject} lacks ${missing} of its backups`,
+    remedy: ({ isS3 }) => [step(
+      'Bring its files back, or take these backups off the list: ',
+      hivemind`backup enable REPOSITORY --keys-file ${keysFiles(isS3)} --recovery-key-file FILE --forget-missing`
+    )]
+  }),
+
+  'backup-damaged': defineProblem({
+    about: SUBJECTS, severity: 'warning',
+    meaning: 'Files of the repository are [wrong or gone](../how-to/backups.md#integrity-checks), so even new backups ' +
+      'may be useless.',
+    advice: 'Run [`backup repair`](../how-to/backups.md#repair-a-repository).',
+    cause: ({ subject, damage, hasSnapshots }: OfSubject & { damage: string, hasSnapshots: boolean }) =>
+      `even new backups of ${subject} may not be restorable: ${damage}` +
+      (hasSnapshots ? '; its snapshots before releases are not uploaded meanwhile' : ''),
+    remedy: ({ subject }) => [repairStep(subject)]
+  }),
+
+  'backup-unread': defineProblem({
+    about: SUBJECTS, severity: 'warning',
+    meaning: 'Reading the repository back is more than a day late.',
+    advice: 'Run `backup verify --read-back`, which shows what fails.',
+    cause: ({ subject, why }: OfSubject & { why: string | undefined }) =>
+      `reading back ${subject} is more than a day late${why === undefined ? '' : `: ${why}`}`,
+    remedy: ({ subject }) =>
+      [step('Read all of it now, which also shows what fails: ', hivemind`backup verify --read-back --app ${subject}`)]
+  })
+}
+
+export const problem = problemFactory(problemTypes)

@@ -1,0 +1,214 @@
+/** The types of problems that the role reports. Pure. */
+import { type CommandWords, defineProblem, hivemind, problemFactory, type Step, step } from '@hivemind/role'
+import { PROVIDERS } from './pool.ts'
+import { amountText, monthOf } from './spending.ts'
+
+/** A machine is usually ready in a minute or two. */
+export const LATE_MINUTES = 5
+
+interface OfPool { readonly pool: string, readonly why: string }
+interface OfMachine { readonly machine: string, readonly why: string }
+interface AtProvider { readonly machine: string, readonly provider: string }
+/** The budget of all pools together has no pool. */
+interface OfBudget { readonly pool: string | null, readonly budget: number }
+
+function setTokenCommand (provider: string): CommandWords {
+  const secret = PROVIDERS.includes(provider) ? `${provider}-token` : `fleet-provider-${provider}`
+  return hivemind`secret set ${secret} --add-roles fleet`
+}
+
+const raiseLimits = (pool: string): Step =>
+  step('Raise the maximum or the budget (', hivemind`pool change ${pool} OPTIONS`, '),')
+
+const budgetText = ({ pool, budget }: OfBudget): string =>
+  `the budget of ${amountText(budget)} for ${pool === null ? 'all pools' : `pool ${pool}`}`
+
+const budgetSteps = ({ pool }: OfBudget): readonly Step[] => [
+  step('See what is spent (', hivemind`scale budget`, ').'),
+  step(
+    'To raise the budget: ',
+    pool === null ? hivemind`role update fleet --set budget=CENTS` : hivemind`pool change ${pool} --budget AMOUNT`
+  )
+]
+
+/** Each threshold of a budget has its own type, so that each one leads to a notification. */
+const budgetThreshold = (percent: number, meaning: string) => defineProblem({
+  about: ['budget'], severity: 'info', meaning,
+  advice: 'Read `scale budget`.',
+  cause: (use: OfBudget & { now: number }) => `${percent} % of ${budgetText(use)} is spent in ${monthOf(use.now)}`,
+  remedy: budgetSteps
+})
+
+export const problemTypes = {
+  'provider-refuses': defineProblem({
+    about: ['pool'],
+    severity: {
+      rule: 'critical while a machine is needed, otherwise warning',
+      of: ({ needsMachine }) => needsMachine ? 'critical' : 'warning'
+    },
+    meaning: 'Requests to the provider fail.',
+    advice: 'Check the account, the token and the pool.',
+    cause: ({ provider, why }: OfPool & { provider: string, needsMachine: boolean, isRemoved?: boolean }) =>
+      `requests to ${provider} fail: ${why}`,
+    remedy: ({ pool, provider, isRemoved }) => [
+      step(`Check the account at ${provider}, its token (`, setTokenCommand(provider), '),'),
+      isRemoved
+        ? step('and the machines that are left: ', hivemind`fleet list`)
+        : step('and the size, region and image: ', hivemind`pool show ${pool}`)
+    ]
+  }),
+
+  'below-minimum': defineProblem({
+    about: ['pool'],
+    severity: {
+      rule: 'critical without a ready machine, otherwise warning',
+      of: ({ ready }) => ready === 0 ? 'critical' : 'warning'
+    },
+    meaning: 'The pool has fewer machines than its minimum.',
+    advice: 'Read `scale status`.',
+    cause: ({ pool, ready, minimum, why }: OfPool & { ready: number, minimum: number }) =>
+      `pool ${pool} has ${ready} ready machines, below its minimum of ${minimum}: ${why}`,
+    remedy: ({ pool }) =>
+      [step('See why (', hivemind`pool list`, '),'), step('and its machines: ', hivemind`fleet list --pool ${pool}`)]
+  }),
+
+  'machine-not-joined': defineProblem({
+    about: ['pool'], severity: 'warning',
+    meaning: 'A machine has not started, or is not ready after five minutes.',
+    advice: 'Read its cloud-init log, and check its firewalls.',
+    cause: (start: { failure: string } | OfMachine & { hasJoined: boolean }) => {
+      if ('failure' in start) return start.failure
+      const state = start.hasJoined ? 'has joined, and is not ready' : 'has not joined'
+      return `machine ${start.machine} ${state} after ${LATE_MINUTES} minutes: ${start.why}`
+    },
+    remedy: () => [
+      step('Read /var/log/cloud-init-output.log on the machine.'),
+      step('It must reach the voters and the package, its firewalls must let the voters reach its ports (or set ' +
+        '--port-check off), and it must run a role that reports its connections.')
+    ]
+  }),
+
+  'machine-not-reached': defineProblem({
+    about: ['pool'], severity: 'warning',
+    meaning: 'A machine gets clients, although no voter has reached its ports.',
+    advice: 'Open the ports, or run `pool change` with `--port-check off`.',
+    cause: ({ machine, why }: OfPool & OfMachine) => `machine ${machine} gets clients, who may not get through: ${why}`,
+    remedy: ({ pool }) => [
+      step('If your firewall admits clients and not the voters, give the pool --port-check off.'),
+      step('Otherwise remove the cause, set --port-check on, and replace the machines: ', hivemind`pool refresh ${pool}`)
+    ]
+  }),
+
+  'machine-unreachable': defineProblem({
+    about: ['pool'], severity: 'warning',
+    meaning: 'Machines do not answer, and still cost money.',
+    advice: 'Start or delete them.',
+    cause: (machines: readonly [string, ...string[]]) =>
+      `these machines do not answer, and still cost money: ${machines.join(', ')}`,
+    remedy: machines => [step('Start them at the provider, or delete them: ', hivemind`fleet delete ${machines[0]}`)]
+  }),
+
+  'machine-not-deleted': defineProblem({
+    about: ['pool'], severity: 'warning',
+    meaning: 'A machine is still there five minutes after its deletion began.',
+    advice: 'See whether it is locked at the provider.',
+    cause: ({ machine }: AtProvider) =>
+      `machine ${machine} is still there ${LATE_MINUTES} minutes after its deletion began, and keeps its place`,
+    remedy: ({ provider }) =>
+      [step(`Unless its node has data of guests, look at ${provider} whether it is locked, and delete it there.`)]
+  }),
+
+  'machine-not-listed': defineProblem({
+    about: ['pool'], severity: 'warning',
+    meaning: 'A new token does not show a machine, so no pool at that provider grows or shrinks.',
+    advice: "Set a token of the machine's project.",
+    cause: ({ machine, provider }: AtProvider) => `${provider} does not list machine ${machine} since the token has ` +
+      'changed. The token may belong to another project, so no pool there grows or shrinks',
+    remedy: ({ machine, provider }) => [
+      step("Set a token of the machine's project (", setTokenCommand(provider), ').'),
+      step('If you have deleted the machine there: ', hivemind`fleet delete ${machine} --force`)
+    ]
+  }),
+
+  'fleet-unconfirmed': defineProblem({
+    about: ['role'], severity: 'warning', adminOnly: true,
+    meaning: 'A restored or recovered cluster creates and deletes no machine.',
+    advice: 'Set `lineage` to the value in the remedy.',
+    cause: (_: { lineage: string }) => 'this cluster was restored or recovered, so it creates and deletes no machine',
+    remedy: ({ lineage }) =>
+      [step('If no other cluster uses its pools: ', hivemind`role update fleet --set lineage=${lineage}`)]
+  }),
+
+  'drain-stalled': defineProblem({
+    about: ['machine'], severity: 'info',
+    meaning: "A deletion or a refresh has waited an hour for a machine's last connection.",
+    advice: 'Wait, or delete it with `--force`.',
+    cause: ({ machine, why }: OfMachine) =>
+      `machine ${machine} has waited for its last connection for over an hour (${why}), and still costs money`,
+    remedy: ({ machine }) => [step('Wait, or cut its connections: ', hivemind`fleet delete ${machine} --force`)]
+  }),
+
+  'spares-missing': defineProblem({
+    about: ['pool'], severity: 'warning',
+    meaning: 'The maximum or the budget does not allow all spares.',
+    advice: 'Raise it, or lower `--spares`.',
+    cause: ({ pool, why }: OfPool) => `pool ${pool} has ${why}`,
+    remedy: ({ pool }) => [raiseLimits(pool), step('or lower --spares.')]
+  }),
+
+  'refresh-stopped': defineProblem({
+    about: ['pool'], severity: 'warning',
+    meaning: 'A refresh waits until it may order a machine, or its new machine has failed.',
+    advice: 'Remove the cause, or cancel the refresh.',
+    cause: ({ pool, why, hasFailed }: OfPool & { hasFailed: boolean }) =>
+      `the refresh of pool ${pool} ${hasFailed ? 'has stopped' : 'waits'}: ${why}`,
+    remedy: ({ pool, hasFailed }) => {
+      const correction = 'New machines will fail alike. Correct the image or package, and begin again ('
+      return [
+        hasFailed ? step(correction, hivemind`pool refresh ${pool}`, '),') : raiseLimits(pool),
+        step('or end it: ', hivemind`pool refresh ${pool} --cancel`)
+      ]
+    }
+  }),
+
+  'invalid-pool': defineProblem({
+    about: ['pool'], severity: 'warning',
+    meaning: 'The pool cannot be used, so it is left alone.',
+    advice: "Correct the pool or the role's settings.",
+    cause: ({ pool, why }: OfPool & { oldName: string | undefined }) => `pool ${pool} is left alone: ${why}`,
+    remedy: ({ pool, oldName }) => {
+      if (oldName !== undefined)
+        return [step('Give it its name back: ', hivemind`resource change pool/${pool} --name ${oldName}`)]
+      return [
+        step('Correct the pool (', hivemind`pool change ${pool} OPTIONS`, '),'),
+        step('or the role: ', hivemind`role update fleet --set KEY=VALUE`)
+      ]
+    }
+  }),
+
+  'machine-holds-data': defineProblem({
+    about: ['machine'], severity: 'warning',
+    meaning: 'A machine is not deleted, because it has disks of guests.',
+    advice: 'Drain it, or delete the guests.',
+    cause: ({ machine, why, contents }: OfMachine & { contents: string }) =>
+      `machine ${machine} is not deleted (${why}), and still costs money: it holds ${contents}`,
+    remedy: ({ machine }) => [
+      step('Move its guests to other nodes (', hivemind`node drain ${machine}`, '),'),
+      step('or delete them and their disks: ', hivemind`vm disks`)
+    ]
+  }),
+
+  'budget-50': budgetThreshold(50, "Half of the month's budget is spent."),
+  'budget-80': budgetThreshold(80, "80 % of the month's budget is spent."),
+  'budget-100': budgetThreshold(100, "The month's budget is spent."),
+
+  'budget-exhausted': defineProblem({
+    about: ['budget'], severity: 'critical',
+    meaning: 'A machine is needed, and the budget does not allow it.',
+    advice: '[Raise the budget](../how-to/machine-pools.md#budgets).',
+    cause: (use: OfBudget) => `a machine is needed, and ${budgetText(use)} does not allow it`,
+    remedy: budgetSteps
+  })
+}
+
+export const problem = problemFactory(problemTypes)
