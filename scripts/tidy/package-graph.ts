@@ -41,7 +41,7 @@ const BY_PACKAGE: Readonly<Record<string, Names>> = {
   // The command line starts the agent as a program and never imports it.
   cli: ['base', ...SDK, 'lab'],
   // The console runs in a browser.
-  ui: ['api', 'contracts']
+  ui: ['base', 'api', 'contracts']
 }
 
 /** What a role's process may load. Only the role's client, which runs in the command line, may use the whole layer. */

@@ -145,6 +145,33 @@ t.test('logs can be paused, searched and copied while they grow, and a job can b
   await lines.getByText(/^\S+ +shop.report.run-1 +7 orders$/).waitFor()
 })
 
+t.test('a question cannot be confirmed before the dry run of its present value has answered', async t => {
+  await openTab(page, 'Overview')
+  await button(page, 'Scale').click()
+  const dialog = page.getByRole('dialog')
+  await button(dialog, 'Scale').click({ trial: true })
+  const gate = Promise.withResolvers<void>()
+  const dryRuns: unknown[] = []
+  await page.route('**/asks/app-scale', async route => {
+    dryRuns.push(route.request().postDataJSON().dryRun)
+    await gate.promise
+    await route.continue()
+  })
+  await dialog.getByLabel('Replicas').fill('0')
+  await dialog.getByLabel('Replicas').press('Enter')
+  await until('the dry run', async () => dryRuns.length > 0)
+  t.ok(await button(dialog, 'Scale').isDisabled())
+  gate.resolve()
+  await button(dialog, 'Scale').click({ trial: true })
+  t.strictSame(dryRuns, [true])
+  await page.unrouteAll()
+
+  await dialog.getByLabel('Replicas').fill('999999')
+  await button(dialog, 'Scale').click()
+  t.match(await dialog.getByRole('alert').textContent(), /^(Too big|Expected)/, 'a refusal names no path of the input')
+  await button(dialog, 'Cancel').click()
+})
+
 t.test('an operator finds a hung application, and restarts it', async t => {
   const { dataDir } = fleet.agent('a')
   const hang = 'read pid < /pid; kill -STOP $pid'
@@ -162,7 +189,14 @@ t.test('an operator finds a hung application, and restarts it', async t => {
   await photograph(page, 'hung-overview')
   await link(missing, 'application shop/web').click()
   await card('Services').waitFor()
+  await text(page, 'Release 1 is deployed, but the application has a critical problem.').waitFor()
+  await card('Why').locator('.story').first().waitFor()
+  await card('Problems').getByText('It causes 2 more problems').waitFor()
   await photograph(page, 'hung-application')
+  t.equal(await page.getByRole('main').getByText('its health check fails').count(), 1, 'the cause is told once')
+  await button(missing, 'Copy hivemind app restart shop web').click()
+  await button(missing, 'Copied').waitFor()
+  t.equal(await page.evaluate('navigator.clipboard.readText()'), 'hivemind app restart shop web')
   await confirm(missing, 'Restart')
   await text(page, 'Release 2 serves.').waitFor()
   await criticalVerdict().waitFor({ state: 'detached' })
@@ -182,7 +216,7 @@ t.test('an operator finds a bad release, and rolls it back', async t => {
   await link(page.locator('.page-head'), 'application shop').click()
   await openTab(page, 'Logs')
   await card('Logs').getByText('cart 500').waitFor()
-  await text(page, 'Release 3 serves.').waitFor()
+  await text(page, 'Release 3 is deployed, but the application has a critical problem.').waitFor()
   await photograph(page, 'bad-release')
   await confirm(page, 'Roll back')
   await text(page, 'Release 4 serves.').waitFor()
@@ -225,6 +259,7 @@ t.test('a viewer sees no button, and can call none', async t => {
   })) {
     await show(tab, view)
     await text(tab, shown).waitFor()
+    if (view === 'problems') await text(tab, /^needs an (operator|admin)$/).waitFor()
     // By then, the agent has also said what she may do.
     await tab.waitForResponse('**/v1/status')
     t.same(await actions.allInnerTexts(), [], view)

@@ -55,7 +55,7 @@ async function visit (page: Page, href: string, problems: readonly Raised[]): Pr
   const [missing, more] = [text(page, 'This does not exist'), button(page.locator('ul.items'), 'Show more').first()]
   for (const { cause } of problems) {
     await until(cause, async () => {
-      if (await text(page, cause).or(missing).count() > 0) return true
+      if (await text(page, cause).or(page.getByTitle(cause)).or(missing).count() > 0) return true
       if (await more.count() > 0) await more.click()
       return false
     })

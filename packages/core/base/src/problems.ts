@@ -49,6 +49,23 @@ export const step = (before: string, command?: CommandWords, after = ''): Step =
 
 export const remedyText = (steps: readonly Step[]): string => steps.map(({ text }) => text).join(' ')
 
+const TAKERS = { operator: 'an operator', admin: 'an admin', root: 'root on the node' } as const
+
+/** A step as an agent shows it to one caller. */
+export interface ShownStep extends Step {
+  /** Who can take it, if the caller cannot. */
+  readonly needs?: keyof typeof TAKERS | undefined
+}
+
+export const needsText = (needs: keyof typeof TAKERS): string => `needs ${TAKERS[needs]}`
+
+/** An effect often ends by quoting its cause. Shown below that cause, it does without the clauses that both end in. */
+export function withoutQuote (effect: string, cause: string): string {
+  const [own, said] = [effect.split(': '), cause.split(': ')]
+  while (own.length > 1 && own.at(-1) === said.pop()) own.pop()
+  return own.join(': ')
+}
+
 /** What holds for all problems of a type. */
 export interface ProblemTraits {
   /**

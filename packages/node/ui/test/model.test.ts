@@ -149,6 +149,8 @@ t.test('an application says where it stands, and offers a rollback if there is a
     ['rolling', 1, 2, '1 → 2', 'Release 2 is being rolled out to replace release 1.', true],
     ['shadow', 1, 2, '1 → 2', 'Release 1 serves. Release 2 is tried as a shadow.', true],
     ['settled', 1, 1, '1', 'Release 1 serves.', false],
+    ['incomplete', 1, 1, '1', 'Release 1 is deployed, but replicas are missing.', false],
+    ['unknown', 1, 1, '1', 'Release 1 is deployed.', false],
     ['settled', 2, 3, '2', 'Release 2 serves. Release 3 was given up.', false]
   ] as const) {
     const app = { state, serving, wanted, releases: [] }

@@ -1,7 +1,9 @@
 /** All that the console changes. Each action does what its command does. */
 import type { ClusterProblem, JoinRequest, Reply } from '@hivemind/api'
+import { shellLine } from '@hivemind/base/problems'
 import type { BackupEntry, Plan } from '@hivemind/contracts'
 import { capitalised, commandText, dateText } from '../model/format.ts'
+import { commandsOf } from '../model/problems.ts'
 import { call } from './calls.ts'
 import { BACKUP, DEPLOYER, type Right } from './queries.ts'
 
@@ -245,7 +247,8 @@ export const unmute = ({ role, type, object }: ClusterProblem): Action => ({
 })
 
 /** The actions that repair a problem: those on its object whose commands its remedy names. */
-export function repairsOf ({ object, remedy }: Pick<ClusterProblem, 'object' | 'remedy'>): readonly Action[] {
+export function repairsOf (problem: ClusterProblem): readonly Action[] {
+  const { object } = problem
   const [kind = '', name = '', service] = object.split('/')
   const ofService = service === undefined ? [restart(name)] : [restart(name, service), runJob(name, service)]
   const [app = '', part = ''] = name.split('.') // The name of a replica begins with its application and its service.
@@ -254,7 +257,8 @@ export function repairsOf ({ object, remedy }: Pick<ClusterProblem, 'object' | '
     ['vm', [startGuest(name), restartGuest(name), restart(app, part)]],
     ['node', [endDrain(name)]]
   ])
-  const commands = remedy.replaceAll(object, name) // Some commands also take KIND/NAME.
+  // Some commands also take KIND/NAME.
+  const commands = commandsOf(problem).map(words => shellLine(words.map(word => word === object ? name : word)))
   return actions.get(kind)?.filter(({ command }) => commands.includes(commandText(command))) ?? []
 }
 

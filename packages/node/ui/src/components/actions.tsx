@@ -57,19 +57,26 @@ function inFormWords (failure: Failure): Failure {
   return expected === undefined ? failure : { message: `Expected ${expected}.` }
 }
 
-/** A dry run that fails shows nothing: some requests have none, and the action itself reports any other error. */
-function useLosses (action: Action): readonly string[] {
-  const [losses, setLosses] = useState<readonly string[]>([])
+/** A refused dry run needs no warning: some requests have none, and the action itself reports any other refusal. */
+const warningsOfFailure = ({ status = 0, message }: Failure): readonly string[] =>
+  status >= 400 && status < 500 ? [] : [`What this takes away is unknown: ${message}`]
+
+/** What the action takes away; null until the dry run with its present values has ended. */
+function useWarnings (action: Action): readonly string[] | null {
+  const [tried, setTried] = useState<{ readonly action: Action, readonly warnings: readonly string[] } | null>(null)
   useEffect(() => {
     let isCurrent = true
-    const show = (found: readonly string[]): void => { if (isCurrent) setLosses(found) }
-    const timer = setTimeout(() => action.losses?.().then(show, () => show([])), action.choices ? TYPING_MS : 0)
+    const timer = setTimeout(async () => {
+      const warnings = await action.losses?.().then(all => all.map(loss => `This ${loss}.`), warningsOfFailure)
+      if (isCurrent && warnings !== undefined) setTried({ action, warnings })
+    }, action.choices ? TYPING_MS : 0)
     return () => {
       isCurrent = false
       clearTimeout(timer)
     }
   }, [action])
-  return losses
+  if (action.losses === undefined) return []
+  return tried?.action === action ? tried.warnings : null
 }
 
 interface ConfirmationProps { readonly action: Action, readonly onDone: (text: string) => void }
@@ -79,11 +86,12 @@ function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
   const [reason, setReason] = useState('')
   const [progress, setProgress] = useState<'asking' | 'running' | Failure>('asking')
   useLayoutEffect(() => dialog.current?.showModal(), [])
-  const losses = useLosses(action)
+  const warnings = useWarnings(action)
   const isRunning = progress === 'running'
+  const mustWait = isRunning || warnings === null
   const submit = (event: Event): void => {
     event.preventDefault()
-    if (isRunning) return
+    if (mustWait) return
     setProgress('running')
     void action.run(reason.trim()).then(reply => {
       onDone(typeof action.done === 'string' ? action.done : action.done(reply))
@@ -95,7 +103,7 @@ function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
     <form class='stack' onSubmit={submit}>
       <h2 id='question'>{action.question}</h2>
       <p>{action.consequence}</p>
-      {losses.map(loss => <p key={loss} class='note warning'>This {loss}.</p>)}
+      {warnings?.map(text => <p key={text} class='note warning'>{text}</p>)}
       {action.choices?.map(choice =>
         <div key={choice.label} class='field'>
           <label for={choice.label}>{choice.label}</label>
@@ -108,8 +116,9 @@ function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
       </div>
       {typeof progress === 'object' && <div role='alert'><FailureText failure={inFormWords(progress)} /></div>}
       <div class='line end'>
+        {warnings === null && <small class='muted'>Checking what this takes away…</small>}
         <button type='button' disabled={isRunning} onClick={() => dialog.current?.close()}>Cancel</button>
-        <button type='submit' class={action.isDisruptive ? 'danger' : 'primary'} aria-disabled={isRunning}>
+        <button type='submit' class={action.isDisruptive ? 'danger' : 'primary'} aria-disabled={mustWait}>
           {action.label}
         </button>
       </div>

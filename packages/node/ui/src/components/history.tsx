@@ -9,6 +9,8 @@ import { hrefOf } from '../model/address.ts'
 import { type Entry, eventOf, type LogEvent, requestersIn } from '../model/events.ts'
 import { toneOf } from '../model/states.ts'
 import { Card } from './layout.tsx'
+import { useProblemsOnPage } from './problems.tsx'
+import { Remedy } from './remedy.tsx'
 import { Empty, Loaded } from './results.tsx'
 import { Age, Command, ObjectLink } from './values.tsx'
 
@@ -62,13 +64,17 @@ function Stories (
 ): JSX.Element {
   const { object, causes = [], leads = [], stories, ended = [], notes } = explanation
   const texts = new Set([...leads, ...stories].map(({ steps }) => steps.map(({ text }) => text).join(' ')))
+  const onPage = useProblemsOnPage()
+  const untold = causes.slice(0, CAUSES_SHOWN)
+    .filter(cause => !onPage.some(({ type, object }) => type === cause.type && object === cause.object))
+  const [first] = causes
   return <>
     {isNamed && <h3><ObjectLink object={object} /></h3>}
-    {causes.slice(0, CAUSES_SHOWN).map(({ object, type, severity, cause }) =>
+    {untold.map(({ object, type, severity, cause }) =>
       <p key={`${type} ${object}`} class={`note ${toneOf(severity)}`}>
         <ObjectLink object={object} type={type} /><br />{cause}
       </p>)}
-    {causes[0]?.remedy && <p class='muted'>{causes[0].remedy}</p>}
+    {first && untold.includes(first) && <p class='muted'><Remedy of={first} /></p>}
     {[...texts].map(text => <p key={text} class='story'>{text}</p>)}
     {ended.map(({ type, object, endedAt, cause }) =>
       <p key={`${type} ${object} ${endedAt}`} class='muted'>Ended <Age at={endedAt} />: {cause}</p>)}

@@ -1,18 +1,21 @@
 /** The verdict on the cluster, and its problems under their causes, each with the buttons that repair or mute it. */
 import type { ClusterProblem } from '@hivemind/api'
-import { underCauses } from '@hivemind/api/health'
+import { problemKey, underCauses } from '@hivemind/api/health'
+import { withoutQuote } from '@hivemind/base/problems'
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { mute, repairsOf, unmute } from '../agent/actions.ts'
 import { connection, useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
 import { useClusterQuery, useScope } from '../agent/rights.ts'
-import { useCell } from '../cell.ts'
+import { Cell, useCell } from '../cell.ts'
 import { countText, dateText } from '../model/format.ts'
+import { selectWithCauses } from '../model/problems.ts'
 import { toneOf } from '../model/states.ts'
 import { ActionButton } from './actions.tsx'
 import { Icon } from './icon.tsx'
 import { Card } from './layout.tsx'
+import { Remedy } from './remedy.tsx'
 import { Loaded } from './results.tsx'
 import { Age, Link, ObjectLink, State } from './values.tsx'
 
@@ -45,8 +48,8 @@ export function ClusterProblems ({ aside }: { readonly aside?: JSX.Element }): J
   const none = useScope() ? 'No problem is reported for your applications.' : 'No role and no node reports a problem.'
   const unlisted = useClusterQuery(queries.status).value?.verdict.reasons.filter(({ listed }) => !listed) ?? []
   return <Card title='Present problems' aside={aside}>
-    {unlisted.map(({ text, severity, remedy }) =>
-      <p key={text} class={`note ${toneOf(severity)}`}><b>{text}</b><br />{remedy}</p>)}
+    {unlisted.map(one =>
+      <p key={one.text} class={`note ${toneOf(one.severity)}`}><b>{one.text}</b><br /><Remedy of={one} /></p>)}
     <Loaded result={useQuery(queries.problems)}>
       {problems => problems.length + unlisted.length > 0
         ? <Problems problems={problems} />
@@ -55,19 +58,17 @@ export function ClusterProblems ({ aside }: { readonly aside?: JSX.Element }): J
   </Card>
 }
 
-const keyOf = ({ role, type, object }: ClusterProblem): string => `${role} ${type} ${object}`
-
 /** Lists the worst problems first, and the others on request. */
 export function Problems ({ problems }: { readonly problems: readonly ClusterProblem[] }): JSX.Element {
   const [count, setCount] = useState(PROBLEMS_STEP)
   const groups = underCauses(problems)
   return <ul class='items'>
     {groups.slice(0, count).map(({ problem, effects }) =>
-      <li key={keyOf(problem)}>
+      <li key={problemKey(problem)}>
         <Problem problem={problem} />
         {effects.length > 0 && <details class='effects' open={effects.length < PROBLEMS_STEP}>
           <summary>It causes {countText(effects.length, 'more problem')}</summary>
-          <ul>{effects.map(effect => <li key={keyOf(effect)}><Problem problem={effect} /></li>)}</ul>
+          <ul>{effects.map(one => <li key={problemKey(one)}><Problem problem={one} under={problem} /></li>)}</ul>
         </details>}
       </li>)}
     {groups.length > count && <li>
@@ -79,7 +80,8 @@ export function Problems ({ problems }: { readonly problems: readonly ClusterPro
   </ul>
 }
 
-function Problem ({ problem }: ProblemProps): JSX.Element {
+/** @param under - its cause, whose words it does not repeat */
+function Problem ({ problem, under }: ProblemProps & { readonly under?: ClusterProblem }): JSX.Element {
   const { type, object, severity, cause, remedy, since, muted, nodes } = problem
   return <div class='problem'>
     <div class='line'>
@@ -93,8 +95,8 @@ function Problem ({ problem }: ProblemProps): JSX.Element {
         <MuteButton problem={problem} />
       </span>
     </div>
-    <p>{cause}</p>
-    <p class='muted'>{remedy}</p>
+    {under ? <p title={cause}>{withoutQuote(cause, under.cause)}</p> : <p>{cause}</p>}
+    {remedy !== under?.remedy && <p class='muted'><Remedy of={problem} /></p>}
     {muted && <p class='muted'>Muted until {dateText(Date.parse(muted.until))} ({muted.severity}): {muted.reason}</p>}
   </div>
 }
@@ -113,8 +115,18 @@ interface ProblemsOfProps {
   readonly also?: (problem: ClusterProblem) => boolean
 }
 
-/** Renders nothing while the object has no problem. */
+const onPage = new Cell<readonly ClusterProblem[]>([])
+
+/** The problems in the card of this page, which its other cards do not repeat. */
+export const useProblemsOnPage = (): readonly ClusterProblem[] => useCell(onPage)
+
+/** Also shows their causes in other objects. Renders nothing while the object has no problem. */
 export function ProblemsOf ({ object, also }: ProblemsOfProps): JSX.Element | null {
-  const problems = useQuery(queries.problems).value?.filter(one => one.object === object || also?.(one)) ?? []
+  const { value: all } = useQuery(queries.problems)
+  const problems = selectWithCauses(all ?? [], one => one.object === object || also?.(one) === true)
+  useLayoutEffect(() => {
+    onPage.set(problems)
+    return () => onPage.set([])
+  }, [all, problems.map(problemKey).join()])
   return problems.length === 0 ? null : <Card title='Problems'><Problems problems={problems} /></Card>
 }

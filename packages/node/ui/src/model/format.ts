@@ -1,4 +1,5 @@
 /** Numbers, times and commands as people read them. Pure. */
+import { shellLine } from '@hivemind/base/problems'
 
 /** Stands for a value that is not known. */
 export const UNKNOWN = '–'
@@ -74,9 +75,8 @@ export const commitText = (commit: string): string =>
 
 export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
-/** A command that a POSIX shell splits into these words, whatever they contain. Zsh expands a first `=`. */
-export const commandText = (words: readonly string[]): string => ['hivemind', ...words]
-  .map(word => /^(?!=)[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`).join(' ')
+/** @param words - those after `hivemind` */
+export const commandText = (words: readonly string[]): string => shellLine(['hivemind', ...words])
 
 /** The reason is joined to its option, because a separate word that begins with a dash would be read as an option. */
 export const reasonWords = (reason: string): readonly string[] =>

@@ -13,8 +13,17 @@ export function releaseText (app: Pick<Progress, 'state' | 'serving' | 'wanted'>
   return isUnderway(app) && app.wanted !== app.serving ? `${serving} → ${app.wanted}` : serving
 }
 
-export function rolloutText ({ state, serving, wanted, releases, shadow }: Progress): string {
-  const now = serving === 0 ? 'No release serves.' : `Release ${serving} serves.`
+function servingText ({ state, serving }: Progress, isFailing: boolean): string {
+  if (serving === 0) return 'No release serves.'
+  if (isFailing) return `Release ${serving} is deployed, but the application has a critical problem.`
+  if (state === 'incomplete') return `Release ${serving} is deployed, but replicas are missing.`
+  return `Release ${serving} ${state === 'unknown' ? 'is deployed' : 'serves'}.`
+}
+
+/** @param isFailing - whether one of its services, replicas or routes has a critical problem */
+export function rolloutText (app: Progress, isFailing = false): string {
+  const { state, serving, wanted, releases, shadow } = app
+  const now = servingText(app, isFailing)
   if (state === 'removing') return 'It is being removed.'
   if (wanted === serving || state === 'unknown') return now
   if (state === 'shadow')

@@ -1,7 +1,8 @@
 /** The answer of `why` as text. */
 import type { Cause, Explanation, Story } from '@hivemind/api'
-import { paint, printable, type Style, sign } from '../terminal/style.ts'
-import { clockText, endedLine, placeText, severityText } from './problems.ts'
+import { withoutQuote } from '@hivemind/base/problems'
+import { paint, printable, type Style } from '../terminal/style.ts'
+import { clockText, endedLine, placeText, remedyLines, severityText } from './problems.ts'
 
 /** The time zone of this computer; UTC if its setting names none that is known. */
 export function localZone (): string {
@@ -46,13 +47,15 @@ function causeLine (one: Cause, style: Style): string {
 function causeLines (causes: readonly Cause[], logged: readonly LogLine[], style: Style): readonly string[] {
   const [first, ...others] = causes
   if (first === undefined) return []
+  const isEffect = ({ object }: Cause): boolean => first.path.slice(0, -1).includes(object)
   const between = first.path.slice(1, -1).join(', ')
   return [
     causeLine(first, style),
     ...logged.map(({ replica, text }) => printable(`${replica} logs: ${text}`)),
-    ...others.map(one => causeLine(one, style)),
+    ...others.map(one => isEffect(one) ? { ...one, cause: withoutQuote(one.cause, first.cause) } : one)
+      .map(one => causeLine(one, style)),
     ...between === '' ? [] : [printable(`It depends on ${first.object} through ${between}.`)],
-    `${sign(style, 'arrow')} ${printable(first.remedy)}`
+    ...remedyLines(first, style)
   ]
 }
 

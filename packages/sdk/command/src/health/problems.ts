@@ -1,6 +1,7 @@
 /** The problems of the cluster as text: current ones under their causes, and ended ones in local time. */
-import type { ClusterProblem, EndedProblem } from '@hivemind/api'
+import type { ClusterProblem, EndedProblem, ProblemGroup } from '@hivemind/api'
 import { type Reason, underCauses } from '@hivemind/api/health'
+import { needsText, withoutQuote } from '@hivemind/base/problems'
 import { ageText } from '../output/reply.ts'
 import { type Paint, paint, printable, type Style, sign } from '../terminal/style.ts'
 
@@ -20,6 +21,10 @@ export const causeText = ({ cause, muted }: ClusterProblem): string => muted ===
 export const problemLine = (problem: ClusterProblem): string =>
   `${problem.object}: ${causeText(problem)}${problem.nodeCount === 0 ? '' : ` (${placeText(problem)})`}`
 
+/** The line of a problem that stands below its cause. */
+export const effectLine = (effect: ClusterProblem, { cause }: ClusterProblem): string =>
+  problemLine({ ...effect, cause: withoutQuote(effect.cause, cause) })
+
 export const severityText = ({ severity }: Pick<ClusterProblem, 'severity'>, style: Style): string =>
   paint(style, PAINTS[severity], severity.padEnd(8))
 
@@ -27,34 +32,42 @@ const INDENT = ' '.repeat(10)
 
 /** Each problem that has no known cause, and below it what follows from it. */
 export const problemsText = (problems: readonly ClusterProblem[], style: Style): string => underCauses(problems)
-  .flatMap(({ problem, effects }) => [...problemLines(problem, style), ...effectLines(effects, style)]).join('\n')
+  .flatMap(group => [...problemLines(group.problem, style), ...effectLines(group, style)]).join('\n')
 
 /** Three lines: what and where, why, and what to do. A fourth tells of a mute. */
 function problemLines (problem: ClusterProblem, style: Style): readonly string[] {
-  const { role, type, object, cause, remedy, since, muted } = problem
+  const { role, type, object, cause, since, muted } = problem
   const facts = [role === '' ? type : `${type} of role ${role}`, placeText(problem), `since ${ageText(style, since)}`]
   return [
     `${severityText(problem, style)}  ${paint(style, 'bold', printable(object))}  ` +
       paint(style, 'dim', printable(facts.filter(fact => fact !== '').join(', '))),
     `${INDENT}${printable(cause)}`,
-    remedyLine(remedy, style),
+    ...indented(remedyLines(problem, style)),
     ...muted ? [`${INDENT}${muted.severity}, but muted until ${muted.until}: ${printable(muted.reason)}`] : []
   ]
 }
 
 /** A critical effect keeps its remedy, since users cannot always wait until the cause is repaired. */
-const effectLines = (effects: readonly ClusterProblem[], style: Style): readonly string[] => [
+const effectLines = ({ problem, effects }: ProblemGroup, style: Style): readonly string[] => indented([
   ...effects.length === 0 ? [] : ['This causes:'],
-  ...effects.flatMap(effect => [
-    `${severityText(effect, style)}  ${printable(problemLine(effect))}  ${paint(style, 'dim', `[${effect.type}]`)}`,
-    ...effect.severity === 'critical' ? [remedyLine(effect.remedy, style)] : []
+  ...effects.flatMap(one => [
+    `${severityText(one, style)}  ${printable(effectLine(one, problem))}  ${paint(style, 'dim', `[${one.type}]`)}`,
+    ...one.severity === 'critical' && one.remedy !== problem.remedy ? indented(remedyLines(one, style)) : []
   ])
-].map(line => INDENT + line)
+])
 
-const remedyLine = (remedy: string, style: Style): string => `${INDENT}${sign(style, 'arrow')} ${printable(remedy)}`
+const indented = (lines: readonly string[]): readonly string[] => lines.map(line => INDENT + line)
+
+/** One line, or one for each step if the reader may not take all. A note comes first, so it is no part of a command. */
+export function remedyLines ({ remedy, steps = [] }: Pick<ClusterProblem, 'remedy' | 'steps'>, style: Style): string[] {
+  const texts = steps.some(({ needs }) => needs !== undefined)
+    ? steps.map(({ text, needs }) => needs === undefined ? text : `[${needsText(needs)}] ${text}`)
+    : [remedy]
+  return texts.map(text => `${sign(style, 'arrow')} ${printable(text)}`)
+}
 
 export const reasonText = (reason: Reason, style: Style): string =>
-  `${severityText(reason, style)}  ${printable(reason.text)}\n${remedyLine(reason.remedy, style)}`
+  [`${severityText(reason, style)}  ${printable(reason.text)}`, ...indented(remedyLines(reason, style))].join('\n')
 
 /** A time in the local zone. Its date is left out if it is the same as that of `known`. */
 export function clockText (time: string, known: string | number = Date.now()): string {

@@ -9,7 +9,7 @@ import type { Context } from '../context.ts'
 import type { Result } from '../terminal/output.ts'
 import { type Paint, paint, printable, type Style, sign } from '../terminal/style.ts'
 import { formatCount, formatDuration } from '../terminal/units.ts'
-import { problemLine, severityText } from './problems.ts'
+import { effectLine, problemLine, severityText } from './problems.ts'
 
 /** @param all - include the distribution of nodes over the voters */
 export async function readStatus (
@@ -154,7 +154,7 @@ function problemRows ({ problems, phase }: Status, style: Style): Array<readonly
   const groups = groupsOf(problems)
   const lines = groups.filter(({ problem }) => isOnlyListed(problem)).flatMap(({ problem, effects }) => [
     `${severityText(problem, style)} ${printable(problemLine(problem))}`,
-    ...effects.map(effect => `${severityText(effect, style)}   so ${printable(problemLine(effect))}`)
+    ...effects.map(effect => `${severityText(effect, style)}   so ${printable(effectLine(effect, problem))}`)
   ])
   const more = critical + warning + info - groups.reduce((sum, { effects }) => sum + 1 + effects.length, 0)
   if (lines.length + more > 0)

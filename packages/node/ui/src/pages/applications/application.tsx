@@ -45,7 +45,7 @@ export function ApplicationPage ({ name }: { readonly name: string }): JSX.Eleme
   useLayoutEffect(() => { scrollTo(0, 0) }, [tab])
   return <Page
     title={name} within='applications'
-    about={app && `${rolloutText(app)}${app.adminOnly ? ' Only an admin may change this application.' : ''}`}
+    about={app && rolloutText(app, isFailing) + (app.adminOnly ? ' Only an admin may change this application.' : '')}
     state={app && <State state={isFailing && app.state === 'settled' ? 'failing' : app.state} />}
     actions={app && <>
       {canRestart(app) && <ActionButton action={restart(name)} />}

@@ -5,6 +5,7 @@ import { restart, scale } from '../../agent/actions.ts'
 import { useMayOpen } from '../../agent/rights.ts'
 import { ActionButton } from '../../components/actions.tsx'
 import { Card } from '../../components/layout.tsx'
+import { useProblemsOnPage } from '../../components/problems.tsx'
 import { Meter, State } from '../../components/values.tsx'
 import { hrefOf, hrefOfTab } from '../../model/address.ts'
 import { bytesText, countText, nodeText } from '../../model/format.ts'
@@ -29,6 +30,7 @@ function Service ({ app, service }: AppProps & { readonly service: ServiceStatus
   const { service: name, state, imageSource, ready, wanted, note } = service
   // The deployer says `starting` whenever replicas are missing.
   const shown = state !== 'starting' || app.state !== 'incomplete' ? state : ready === 0 ? 'down' : 'incomplete'
+  const isTold = useProblemsOnPage().some(one => one.object === `app/${app.app}/${name}` && one.cause.includes(note))
   return <li>
     <div class='line'>
       <b>{name}</b><State state={shown} /><code class='muted'>{imageSource}</code>
@@ -37,7 +39,7 @@ function Service ({ app, service }: AppProps & { readonly service: ServiceStatus
         <ActionButton action={scale(app.app, name, String(wanted))} /><ActionButton action={restart(app.app, name)} />
       </>}
     </div>
-    {note && <p class='muted'>{note}</p>}
+    {note && !isTold && <p class='muted'>{note}</p>}
     {revisionsOf(app.replicas, name).map(([revision, replicas]) =>
       <div key={revision} class='group'>
         <h3>As in release {revision}</h3>

@@ -14,7 +14,9 @@ const identity = z.object({ role: z.string(), type: z.string(), object: z.string
 const step = z.object({
   text: z.string().meta({ description: 'Includes the command.' }),
   command: z.array(z.string()).readonly().optional()
-    .meta({ description: 'Its words, beginning with the program. A word in capitals stands for a value.' })
+    .meta({ description: 'Its words, beginning with the program. A word in capitals stands for a value.' }),
+  needs: z.enum(['operator', 'admin', 'root']).optional()
+    .meta({ description: 'Who may run the command, if the caller may not. root: on the node itself.' })
 })
 
 export const clusterProblem = z
