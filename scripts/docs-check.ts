@@ -3,8 +3,10 @@
  *
  * Reads the repository; writes only with --fix.
  */
+import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { checkDocuments } from './docs/checks.ts'
 import { catalogueFiles, clientFiles, readShippedRoles } from './docs/code/catalogue.ts'
@@ -23,8 +25,16 @@ const catalogue = new Map([
 const textOf = (path: string): string => existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : ''
 const outdated = (): Array<[string, string]> => [...catalogue].filter(([path, text]) => textOf(path) !== text)
 
+function writeOutdated (): void {
+  if (values.fix) for (const [path, text] of outdated()) writeFileSync(join(root, path), text)
+}
+
+writeOutdated()
+const rights = execFileSync(process.execPath,
+  ['--conditions=hivemind-src', fileURLToPath(new URL('./docs/code/permission-table.ts', import.meta.url))])
+catalogue.set('packages/sdk/catalogue/src/generated/command-rights.ts', String(rights))
+writeOutdated()
 if (values.fix) {
-  for (const [path, text] of outdated()) writeFileSync(join(root, path), text)
   for (const [path, made] of await generatedPages(await readDocuments(root), roles)) {
     if (made.type === 'page') writeFileSync(join(root, path), made.text)
   }

@@ -175,6 +175,7 @@ t.test('pages', { skip: NO_BROWSER }, async t => {
     await drawn('dialog input:focus')
     await page.keyboard.type("she's left")
     await page.getByText(String.raw`hivemind user disable user-4711 --reason 'she'\''s left'`).waitFor()
+    await drawn('dialog [type=submit][aria-disabled=false]')
     t.same(await violationsInBothThemes(page), [])
     await page.keyboard.press('Enter')
     await page.getByRole('button', { name: 'Enable' }).waitFor()

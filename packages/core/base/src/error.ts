@@ -40,10 +40,20 @@ export interface ErrorDetails {
   readonly status: number
   readonly changed: 'no' | 'unknown'
   readonly retry: 'yes' | 'no'
+  readonly issue?: InputIssue | undefined
+}
+
+/** What is wrong with the input of a request, for clients that have names of their own for its fields. */
+export interface InputIssue {
+  /** The outermost field; empty for the input as a whole. */
+  readonly field: string
+  readonly text: string
 }
 
 /** Declare a table of errors with literal keys. */
 export const defineErrors = <const Table extends Record<ErrorCode, ErrorDefinition>>(table: Table): Table => table
+
+type Overrides = Pick<ErrorDetails, 'hint' | 'changed' | 'issue'>
 
 /**
  * Make the function that turns a row of a table into an error.
@@ -51,7 +61,7 @@ export const defineErrors = <const Table extends Record<ErrorCode, ErrorDefiniti
  * @returns a function of (code, message with the offending values, optional overrides of a row's fields)
  */
 export function errorFactory<Code extends ErrorCode> (table: Record<Code, ErrorDefinition>) {
-  return (code: Code, message: string, over: Partial<Pick<ErrorDetails, 'hint' | 'changed'>> = {}): ErrorDetails => {
+  return (code: Code, message: string, over: Partial<Overrides> = {}): ErrorDetails => {
     const { hint, exit, status, changed, retry } = table[code]
     return { code, message, hint, exit, status, changed, retry, ...over }
   }

@@ -1,4 +1,4 @@
-export { adminsPartOf, kindIn, MUTE_KIND, protectionsToLog } from './access/protected-kinds.ts'
+export { adminsPartOf, declared, kindIn, MUTE_KIND, protectionsToLog } from './access/protected-kinds.ts'
 export { isForVoters, placingFields, readableBy, type SecretAccess } from './access/secret-readers.ts'
 export { groupsIn, PROVIDER_NAME, permissionOfGroups, readProvider, type SignOnProvider } from './access/sign-on.ts'
 export {

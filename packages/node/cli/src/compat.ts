@@ -1,6 +1,6 @@
 /** What the commands do only for agents and command lines of earlier releases. */
 import type { Client, Status } from '@hivemind/api'
-import { HivemindError, isOlder } from '@hivemind/base'
+import { HivemindError, type InputIssue, isOlder } from '@hivemind/base'
 
 const hasCode = (error: unknown, ...codes: readonly string[]): error is HivemindError =>
   error instanceof HivemindError && codes.includes(error.code)
@@ -54,3 +54,10 @@ export const acceptsRecoveryKey = async (client: Client): Promise<boolean> => (a
 
 /** Release 0.1.1 took `instances=4,level=debug` for two settings, so that form stays. Other commas are text. */
 export const SEVERAL_SETTINGS = /^[^=,]+=[^=,]*(,\s*([^=,]+=[^,]*)?)+$/
+
+/** Roles and agents of 0.1.4 name an invalid field only in their message, after this prefix. */
+export function issueInMessage (message: string, prefix: string): InputIssue | undefined {
+  if (!message.startsWith(prefix)) return undefined
+  const [, field = '', text = ''] = /^([\w-]+)[^:]*: (.*)/s.exec(message.slice(prefix.length)) ?? []
+  return { field, text }
+}

@@ -29,6 +29,10 @@ export function useRender (): () => void {
 
 export function useCell<Value> (cell: Cell<Value>): Value {
   const render = useRender()
-  useLayoutEffect(() => cell.watch(render), [cell])
-  return cell.value
+  const { value } = cell
+  useLayoutEffect(() => {
+    if (cell.value !== value) render() // The effect of another component has set it since.
+    return cell.watch(render)
+  }, [cell])
+  return value
 }

@@ -12,7 +12,9 @@ export { applicationDeed, type Deed } from './application-deeds.ts'
 export { applicationOf } from './applications.ts'
 export { OLD_WORDS } from './compat.ts'
 export { type Operation, operatorRightsOf } from './operator-rights.ts'
-export { type CommandPermission, commandPermission, permissionText, shippedPermission } from './permissions.ts'
+export {
+  type CommandPermission, commandPermission, permissionOfLine, permissionText, shippedPermission
+} from './permissions.ts'
 export type { DeclaredProblem, Property, Served, ShippedRole } from './shipped-role.ts'
 export { isSideIssue } from './side-issues.ts'
 export { SHIPPED_ROLES }

@@ -1,5 +1,7 @@
 /** Who may use a command of a role, and that in words. Pure. */
 import type { AskPermission, RoleCommands } from '@hivemind/api'
+import type { CommandWords } from '@hivemind/base'
+import { COMMAND_RIGHTS } from './generated/command-rights.ts'
 import { SHIPPED_ROLES } from './generated/roles.ts'
 
 const RIGHTS: ReadonlyArray<AskPermission['needs']> = ['viewer', 'operator', 'admin', 'root']
@@ -28,6 +30,16 @@ export function commandPermission (
   const needsToken = next !== undefined && !next.reads
   if (needsToken && permission.needs === 'viewer') return undefined // Only the other role of the team knows.
   return { ...permission, ...needsToken && { ownNode: false }, role }
+}
+
+/** Who may run a command line; undefined for another program, and for a command of a team. */
+export function permissionOfLine ([program, ...words]: CommandWords): AskPermission | undefined {
+  const found = COMMAND_RIGHTS.get(words.slice(0, 2).join(' ')) ?? COMMAND_RIGHTS.get(words[0] ?? '')
+  if (program !== 'hivemind' || found === undefined) return undefined
+  const { stricter, ...usual } = found
+  return stricter !== undefined && words.some(word => stricter.options.includes(word.split('=')[0] ?? ''))
+    ? { needs: stricter.needs, ownNode: usual.ownNode }
+    : usual
 }
 
 /** Such as "operator; admin with a script; root on the node that answers needs no token". */

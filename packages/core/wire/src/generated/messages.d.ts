@@ -4313,6 +4313,12 @@ export namespace hivemind {
         /** ErrorDetails retry. */
         retry: hivemind.Retry;
 
+        /** ErrorDetails issueField. */
+        issueField: string;
+
+        /** ErrorDetails issueText. */
+        issueText: string;
+
         /**
          * Encodes the specified ErrorDetails message. Does not implicitly {@link hivemind.ErrorDetails.verify|verify} messages.
          * @param message ErrorDetails message or plain object to encode
@@ -4357,6 +4363,12 @@ export namespace hivemind {
 
             /** ErrorDetails retry */
             retry?: (hivemind.Retry|null);
+
+            /** ErrorDetails issueField */
+            issueField?: (string|null);
+
+            /** ErrorDetails issueText */
+            issueText?: (string|null);
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];

@@ -6463,6 +6463,8 @@ export const hivemind = $root.hivemind = (() => {
         ErrorDetails.prototype.status = 0;
         ErrorDetails.prototype.changed = 0;
         ErrorDetails.prototype.retry = 0;
+        ErrorDetails.prototype.issueField = "";
+        ErrorDetails.prototype.issueText = "";
 
         ErrorDetails.encode = function (message, writer, _depth) {
             if (!writer)
@@ -6485,6 +6487,10 @@ export const hivemind = $root.hivemind = (() => {
                 writer.uint32(48).int32(message.changed);
             if (message.retry != null && $Object.hasOwnProperty.call(message, "retry") && message.retry !== 0)
                 writer.uint32(56).int32(message.retry);
+            if (message.issueField != null && $Object.hasOwnProperty.call(message, "issueField") && message.issueField !== "")
+                writer.uint32(66).string(message.issueField);
+            if (message.issueText != null && $Object.hasOwnProperty.call(message, "issueText") && message.issueText !== "")
+                writer.uint32(74).string(message.issueText);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -6579,6 +6585,24 @@ export const hivemind = $root.hivemind = (() => {
                             message.retry = value;
                         else
                             delete message.retry;
+                        continue;
+                    }
+                case 8: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.issueField = value;
+                        else
+                            delete message.issueField;
+                        continue;
+                    }
+                case 9: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.issueText = value;
+                        else
+                            delete message.issueText;
                         continue;
                     }
                 }

@@ -16,12 +16,20 @@ export const fromErrorDetails = (error: ErrorDetails): hivemind.ErrorDetails.$Pr
   exit: error.exit,
   status: error.status,
   changed: CHANGED.indexOf(error.changed),
-  retry: RETRY.indexOf(error.retry)
+  retry: RETRY.indexOf(error.retry),
+  ...error.issue && {
+    issueField: truncate(error.issue.field, BOUNDS.errorMessageBytesMax),
+    issueText: truncate(error.issue.text, BOUNDS.errorMessageBytesMax)
+  }
 })
 
 export function toErrorDetails (raw: hivemind.ErrorDetails.$Properties): ErrorDetails {
   const exit = count(raw.exit, 'error exit', 255)
   if (!EXITS.has(exit)) throw outOfRange('error exit', exit, `one of ${[...EXITS].join(', ')}`)
+  const issue = {
+    field: text(raw.issueField, 'error issue field', BOUNDS.errorMessageBytesMax),
+    text: text(raw.issueText, 'error issue text', BOUNDS.errorMessageBytesMax)
+  }
   return {
     code: code(raw.code, 'error code'),
     message: text(raw.message, 'error message', BOUNDS.errorMessageBytesMax),
@@ -29,6 +37,7 @@ export function toErrorDetails (raw: hivemind.ErrorDetails.$Properties): ErrorDe
     exit: exit as ExitCode,
     status: count(raw.status, 'error status', 599, 400),
     changed: enumField(raw.changed, 'error changed', CHANGED),
-    retry: enumField(raw.retry, 'error retry', RETRY)
+    retry: enumField(raw.retry, 'error retry', RETRY),
+    ...issue.text !== '' && { issue }
   }
 }

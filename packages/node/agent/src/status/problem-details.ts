@@ -3,14 +3,14 @@ import { type ApiErrorCode, apiErrors, type Problem } from '@hivemind/api'
 import type { ErrorDetails } from '@hivemind/base'
 
 export function problemOf (details: ErrorDetails, requestId: string): Problem {
-  const { code, message, hint, exit, status, changed, retry } = details
+  const { code, message, hint, exit, status, changed, retry, issue } = details
   return {
     type: `docs/errors.md#${code.toLowerCase()}`,
     title: titleOf(code),
     status,
     code,
     detail: message,
-    hint, exit, changed, retry, requestId
+    hint, exit, changed, retry, requestId, ...issue && { issue }
   }
 }
 

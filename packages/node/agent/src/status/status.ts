@@ -167,16 +167,17 @@ const EFFECTS_MAX = 2
 export const shownProblem = ({ since, nodes, dependsOn, ...rest }: KnownProblem): ClusterProblem =>
   ({ ...rest, since: timeText(since), nodes: [...nodes], ...dependsOn && { dependsOn: [...dependsOn] } })
 
-/** The part of `status` about problems. */
+/** The part of `status` about problems. @param forCaller - adapts a problem to whoever asks */
 export async function problemSummary (
-  { node, deadlineMs }: { readonly node: LocalNode, readonly deadlineMs: number }
+  { node, deadlineMs }: { readonly node: LocalNode, readonly deadlineMs: number },
+  forCaller = (problem: ClusterProblem): ClusterProblem => problem
 ): Promise<ProblemSummary> {
   const { problems, complete } = await node.monitor.problems(deadlineMs)
   const count = (wanted: string): number => problems.filter(({ severity }) => severity === wanted).length
   const muted = problems
     .filter(one => one.muted !== undefined)
     .map(({ role, type, object }) => ({ role, type, object }))
-  const all = problems.map(shownProblem)
+  const all = problems.map(shownProblem).map(forCaller)
   const groups = underCauses(all).slice(0, WORST_MAX)
     .map(({ problem, effects }) => ({ problem, effects: effects.slice(0, EFFECTS_MAX) }))
   return {

@@ -9,6 +9,7 @@ import { HivemindError, parseDuration, parseSize } from '@hivemind/base'
 import { globalOptions, type OptionRow, type OptionTable, parsedBy, usageError } from '@hivemind/command'
 import { jsonArgument, parsePairs, readText, splitWords } from '@hivemind/command/input'
 import type { Sink } from '@hivemind/command/output'
+import { issueInMessage } from '../compat.ts'
 
 export type Field = RoleCommands['commands'][number]['fields'][number]
 type Given = Readonly<Record<string, unknown>>
@@ -184,16 +185,16 @@ function numberOf (text: string, unit: Unit | undefined, name: string, warnings:
 /**
  * An error about a field of the input, with the name of its option instead.
  *
- * @param prefix - how the role begins such a message
+ * @param prefix - how a role of an earlier release begins such a message
  */
 export function inTermsOfOptions (error: unknown, prefix: string, options: readonly FieldOption[]): unknown {
-  if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ASK' || !error.message.startsWith(prefix))
-    return error
-  const [, name, problem] = /^([\w-]+)[^:]*: (.*)/s.exec(error.message.slice(prefix.length)) ?? []
-  const { field, names } = options.find(option => option.field.name === name) ?? {}
+  if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ASK') return error
+  const issue = error.details.issue ?? issueInMessage(error.message, prefix)
+  if (issue === undefined) return error
+  const { field, names } = options.find(option => option.field.name === issue.field) ?? {}
   const unit = field === undefined ? undefined : unitOf(field)
   const message = names === undefined
     ? error.message
-    : `--${names[0]}: ${problem}${unit === undefined ? '' : ` (in ${unit.sign})`}`
+    : `--${names[0]}: ${issue.text}${unit === undefined ? '' : ` (in ${unit.sign})`}`
   return new HivemindError({ ...error.details, message, hint: 'Add --help to see how to use the command.' })
 }

@@ -28,12 +28,14 @@ export class ApiError extends Error {
   readonly status: number
   readonly code: string
   readonly hint: string
+  readonly issue: Problem['issue']
 
-  constructor (status: number, code: string, message: string, hint = '') {
+  constructor (status: number, code: string, message: string, hint = '', issue?: Problem['issue']) {
     super(message)
     this.status = status
     this.code = code
     this.hint = hint
+    this.issue = issue
   }
 }
 
@@ -91,10 +93,10 @@ async function send (path: string, init: RequestInit, session: string | null): P
     throw unreached(init)
   })
   if (response.ok) return response
-  const { code = 'HIVE_API_INTERNAL', detail = `the answer has the status ${response.status}`, hint, exit } =
+  const { code = 'HIVE_API_INTERNAL', detail = `the answer has the status ${response.status}`, hint, exit, issue } =
     Object(await response.json().catch(() => null)) as Partial<Problem>
   if (code === UNREACHED) throw unreached(init)
-  throw new ApiError(exit === EXIT_NOT_FOUND ? 404 : response.status, code, detail, hint)
+  throw new ApiError(exit === EXIT_NOT_FOUND ? 404 : response.status, code, detail, hint, issue)
 }
 
 const unreached = ({ method = 'GET' }: RequestInit): ApiError =>

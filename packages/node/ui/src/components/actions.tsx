@@ -10,8 +10,10 @@ import { connection, readAgain } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
 import type { Failure } from '../agent/query-cache.ts'
 import { useClusterQuery, useMayDo } from '../agent/rights.ts'
+import type { ApiError } from '../agent/session.ts'
 import { Cell, useCell } from '../cell.ts'
-import { reasonWords } from '../model/format.ts'
+import { issueInMessage } from '../compat.ts'
+import { capitalised, reasonWords } from '../model/format.ts'
 import { noticeOf, obstacleOf } from '../model/notice.ts'
 import { Icon } from './icon.tsx'
 import { FailureText } from './results.tsx'
@@ -52,9 +54,9 @@ export function Confirmations (): JSX.Element {
 }
 
 /** A role that rejects a value names its ask and the path in the input, which the form does not have. */
-function inFormWords (failure: Failure): Failure {
-  const [, expected] = /^\S+ \S+: \S+: expected (.+)$/.exec(failure.message) ?? []
-  return expected === undefined ? failure : { message: `Expected ${expected}.` }
+function inFormWords (failure: Failure & Partial<Pick<ApiError, 'issue'>>): Failure {
+  const text = failure.issue?.text ?? issueInMessage(failure.message)
+  return text === undefined ? failure : { message: `${capitalised(text)}.` }
 }
 
 /** A refused dry run needs no warning: some requests have none, and the action itself reports any other refusal. */

@@ -24,7 +24,8 @@ export class ConnectionFailed extends Error {
 
 /** The error in a problem document (RFC 9457), with defaults for missing fields. */
 export function errorIn (problem: unknown): ErrorDetails {
-  const { code, detail, hint, exit, status, changed, retry } = (problem ?? {}) as Record<string, unknown>
+  const { code, detail, hint, exit, status, changed, retry, issue } = (problem ?? {}) as Record<string, unknown>
+  const { field, text } = (issue ?? {}) as Record<string, unknown>
   if (typeof code !== 'string' || !code.startsWith('HIVE_') || typeof detail !== 'string' || typeof exit !== 'number') {
     throw malformed('the problem has no code, detail or exit')
   }
@@ -35,7 +36,8 @@ export function errorIn (problem: unknown): ErrorDetails {
     exit: exit as ErrorDetails['exit'],
     status: typeof status === 'number' ? status : 500,
     changed: changed === 'no' ? 'no' : 'unknown',
-    retry: retry === 'yes' ? 'yes' : 'no'
+    retry: retry === 'yes' ? 'yes' : 'no',
+    ...typeof field === 'string' && typeof text === 'string' && { issue: { field, text } }
   }
 }
 

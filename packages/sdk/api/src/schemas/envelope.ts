@@ -38,6 +38,8 @@ export const problem = z.object({
   exit: z.int().meta({ description: 'Exit code of a command with this error.' }),
   changed: z.enum(['no', 'unknown']),
   retry: z.enum(['yes', 'no']),
+  issue: z.object({ field: z.string(), text: z.string() }).optional()
+    .meta({ description: 'If a role finds its input invalid: the outermost field, and what is wrong there.' }),
   requestId: z.string()
 }).meta({ id: 'Problem' })
 export type Problem = z.output<typeof problem>

@@ -1,5 +1,5 @@
 /** The problems of the cluster as text: current ones under their causes, and ended ones in local time. */
-import type { ClusterProblem, EndedProblem, ProblemGroup } from '@hivemind/api'
+import type { ClusterProblem, EndedProblem } from '@hivemind/api'
 import { type Reason, underCauses } from '@hivemind/api/health'
 import { needsText, withoutQuote } from '@hivemind/base/problems'
 import { ageText } from '../output/reply.ts'
@@ -32,7 +32,8 @@ const INDENT = ' '.repeat(10)
 
 /** Each problem that has no known cause, and below it what follows from it. */
 export const problemsText = (problems: readonly ClusterProblem[], style: Style): string => underCauses(problems)
-  .flatMap(group => [...problemLines(group.problem, style), ...effectLines(group, style)]).join('\n')
+  .flatMap(({ problem, effects }) => [...problemLines(problem, style), ...effectLines(effects, problem, style)])
+  .join('\n')
 
 /** Three lines: what and where, why, and what to do. A fourth tells of a mute. */
 function problemLines (problem: ClusterProblem, style: Style): readonly string[] {
@@ -48,7 +49,7 @@ function problemLines (problem: ClusterProblem, style: Style): readonly string[]
 }
 
 /** A critical effect keeps its remedy, since users cannot always wait until the cause is repaired. */
-const effectLines = ({ problem, effects }: ProblemGroup, style: Style): readonly string[] => indented([
+const effectLines = (effects: readonly ClusterProblem[], problem: ClusterProblem, style: Style): string[] => indented([
   ...effects.length === 0 ? [] : ['This causes:'],
   ...effects.flatMap(one => [
     `${severityText(one, style)}  ${printable(effectLine(one, problem))}  ${paint(style, 'dim', `[${one.type}]`)}`,
@@ -56,7 +57,7 @@ const effectLines = ({ problem, effects }: ProblemGroup, style: Style): readonly
   ])
 ])
 
-const indented = (lines: readonly string[]): readonly string[] => lines.map(line => INDENT + line)
+const indented = (lines: readonly string[]): string[] => lines.map(line => INDENT + line)
 
 /** One line, or one for each step if the reader may not take all. A note comes first, so it is no part of a command. */
 export function remedyLines ({ remedy, steps = [] }: Pick<ClusterProblem, 'remedy' | 'steps'>, style: Style): string[] {

@@ -60,8 +60,11 @@ export const checkOption = { kind: 'flag', about: 'Check the command without cha
 export const dryRunOf = (dryRun: boolean): { readonly dryRun?: true } => dryRun ? { dryRun } : {}
 
 /** The error in a problem document. */
-export const errorFromProblem = ({ code, detail, hint, exit, status, changed, retry }: Problem): ErrorDetails =>
-  ({ code: code as ErrorCode, message: detail, hint, exit: exit as ExitCode, status, changed, retry })
+export const errorFromProblem = ({ code, detail, hint, exit, status, changed, retry, issue }: Problem): ErrorDetails =>
+  ({
+    code: code as ErrorCode, message: detail, hint, exit: exit as ExitCode, status, changed, retry,
+    ...issue && { issue }
+  })
 
 /** Names and values in two columns. Numbers are printed as commands accept them: `pid 14427`, not `14 427`. */
 export function fields (style: Style, rows: ReadonlyArray<readonly [name: string, value: string | number]>): string {

@@ -41,7 +41,11 @@ export function checkAsk (
   if (dryRun === true && ask.dryRun !== true)
     throw roleError('HIVE_ROLE_ASK', `"${name}" of role ${role} cannot be tried with --dry-run`)
   const read = ask.input.safeParse(given)
-  if (!read.success) throw roleError('HIVE_ROLE_ASK', `${role} ${name}: ${describeIssue(read.error)}`)
+  if (!read.success) {
+    const [first] = read.error.issues
+    const issue = first && { field: String(first.path[0] ?? '').slice(0, 100), text: first.message.slice(0, 500) }
+    throw roleError('HIVE_ROLE_ASK', `${role} ${name}: ${describeIssue(read.error)}`, { issue })
+  }
   const input = read.data as never
   if (ask.stricter?.when(input) === true) demand(ask.stricter.needs, ` ${ask.stricter.about}`)
   if (scope !== undefined && ask.scoped?.app) requireApp({ scope }, ask.scoped.app(input))

@@ -49,9 +49,9 @@ export class AskServer {
     } catch (error) {
       const mayChange = !message.readsOnly && message.dryRun !== true
       const hasBegun = writes.written !== undefined || (mayChange && (isDone || isInterruption(error)))
-      const { code, message: text, exit, changed } = (hasBegun ? afterChanges(error) : askError(error)).details
+      const { code, message: text, exit, changed, issue } = (hasBegun ? afterChanges(error) : askError(error)).details
       const refusal = { code, message: text.slice(0, 4_000), changed, notFound: exit === EXIT.notFound }
-      return { type: 'answered', id, value: null, refusal }
+      return { type: 'answered', id, value: null, refusal: { ...refusal, ...issue && { issue } } }
     }
   }
 

@@ -56,7 +56,7 @@ export class PendingCalls {
   answer ({ id, value, refusal: error, streams, isList, written, losses }: FromRole & { type: 'answered' }): void {
     const call = this.#calls.get(id)
     if (error !== null) {
-      const details = detailsOf(error)
+      const details = { ...detailsOf(error), ...error.issue && { issue: error.issue } }
       const { changed = details.changed, notFound } = error
       call?.reject(new HivemindError({ ...details, changed, ...notFound === true && { exit: EXIT.notFound } }))
     } else if (streams === true) call?.resolve(new StreamedAnswer(id, isList === true))

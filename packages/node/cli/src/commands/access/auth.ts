@@ -1,12 +1,11 @@
 /** `hivemind auth`: signs in and out, tells what the caller may do, and sets the provider for single sign-on. */
-import {
-  type CallerAccess, type Client, PATHS, parseLoginLink, type RouteName, readAccessToken, readLogin
-} from '@hivemind/api'
+import { type CallerAccess, type Client, parseLoginLink, readAccessToken, readLogin } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { permissionText } from '@hivemind/catalogue'
 import { type AnyCommand, type Context, chosen, defineCommand, keepToken, usageError } from '@hivemind/command'
 import { readSecretValue } from '@hivemind/command/input'
 import { ageText, fields, reasonOf, reasonOption, showReply, showWritten } from '@hivemind/command/output'
+import { routeOf } from '../../access/command-routes.ts'
 import { scopeText } from '../../access/permissions.ts'
 import { signIn, signOn } from '../../access/sign-in.ts'
 import { lacksField } from '../../compat.ts'
@@ -126,34 +125,6 @@ function queryOf ({ permission }: AnyCommand) {
   const { role, needs, ownNode = false } = permission
   if (needs === 'viewer') return { route: 'role-look' } as const
   return { route: 'role-ask', role, needs, ownNode: `${ownNode}` } as const
-}
-
-/** Nouns of commands whose routes have another one. */
-const NOUNS: Readonly<Record<string, string>> = {
-  node: 'member', voter: 'control-plane', cp: 'control-plane', setting: 'config'
-}
-/** Verbs of commands whose routes have another one. */
-const VERBS: Readonly<Record<string, readonly string[]>> = {
-  run: ['add'], start: ['want'], stop: ['want'], restart: ['want'], resume: ['pause'], create: ['add'],
-  delete: ['remove'],
-  read: ['list'], show: ['list'], get: ['list'], export: ['read'], change: ['set'], revoke: ['remove']
-}
-const OF_RESOURCES: ReadonlyArray<readonly [route: RouteName, verbs: readonly string[]]> = [
-  ['resource-list', ['list', 'show', 'get', 'read']], ['resource-create', ['create', 'add']],
-  ['resource-change', ['change', 'set', 'update']], ['resource-remove', ['remove', 'delete', 'revoke']]
-]
-
-/** @throws {HivemindError} HIVE_CLI_USAGE for a verb that the object does not have */
-function routeOf (verb: string, object: string): { readonly route: RouteName, readonly kind?: string } {
-  const noun = NOUNS[object] ?? object
-  const names = [verb, ...VERBS[verb] ?? []].map(one => `${noun}-${one}`)
-  const route = names.find(name => Object.hasOwn(PATHS, name))
-  if (route !== undefined) return { route: route as RouteName }
-  const known = Object.keys(PATHS).filter(name => name.startsWith(`${noun}-`)).map(name => name.slice(noun.length + 1))
-  const [ofResource] = OF_RESOURCES.find(([, verbs]) => verbs.includes(verb)) ?? []
-  if (ofResource !== undefined && known.length === 0) return { route: ofResource, kind: object }
-  const verbs = known.length > 0 ? known : OF_RESOURCES.map(([, [first = '']]) => first)
-  throw usageError(`"${verb}" is no verb of "${object}"`, `Verbs: ${verbs.join(', ')}.`)
 }
 
 const PROVIDER_RESOURCE = 'sign-on-provider'

@@ -9,8 +9,9 @@ import type { Mute } from '../../../monitoring/mutes.ts'
 import type { EndedEpisode } from '../../../monitoring/problem-history.ts'
 import { timeText } from '../../../os/time.ts'
 import { shownProblem } from '../../../status/status.ts'
-import { requirePermission } from '../../auth/authorisation.ts'
+import { askerOf, requirePermission } from '../../auth/authorisation.ts'
 import { scopedViewOf } from '../../auth/scoped-view.ts'
+import { stepMarker } from '../../auth/step-rights.ts'
 import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { resourceNamed } from '../../call/lookups.ts'
 import { catchUp, draft, newResourceId, proposeOne, waitForApplied } from '../../call/write-commands.ts'
@@ -22,7 +23,8 @@ export const handlers: HandlersOf<'problems'> = {
     const { node, caller: { scope }, deadlineMs } = call
     const { problems, complete } = await node.monitor.problems(deadlineMs)
     const visible = scopedViewOf(scope, node.control())?.problems(problems) ?? problems
-    return { ...list(call, 'ProblemList', visible.map(shownProblem)), complete, ...scope && { apps: [...scope.apps] } }
+    const items = visible.map(shownProblem).map(stepMarker(askerOf(call), node.control()))
+    return { ...list(call, 'ProblemList', items), complete, ...scope && { apps: [...scope.apps] } }
   },
 
   async 'problem-mute' (call) {

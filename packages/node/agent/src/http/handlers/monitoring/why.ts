@@ -8,7 +8,9 @@ import { explain } from '../../../why/explanation.ts'
 import { DependencyGraph } from '../../../why/graph.ts'
 import type { Clock } from '../../../why/stories.ts'
 import { findSubjects, type Subject } from '../../../why/subjects.ts'
+import { askerOf } from '../../auth/authorisation.ts'
 import { scopedViewOf } from '../../auth/scoped-view.ts'
+import { stepMarker } from '../../auth/step-rights.ts'
 import { type HandlersOf, list } from '../../call/call.ts'
 import { waitForApplied } from '../../call/write-commands.ts'
 import { shownEnded } from './problems.ts'
@@ -45,7 +47,9 @@ export const handlers: HandlersOf<'why'> = {
     if (subjects.length === 0) throw isIndexed ? await unknownObject(object, history, find) : stillIndexing(object)
     const items = await Promise.all(subjects.map(async one => await explain(one, { history, graph, ended, clock })))
     const gaps = [...isIndexed ? [] : [INDEXING], ...complete ? [] : [NO_VOTER], ...scope ? [SCOPED] : []]
-    return list(call, 'ExplanationList', items.map(one => ({ ...one, notes: [...one.notes, ...gaps] })))
+    const mark = stepMarker(askerOf(call), node.control())
+    return list(call, 'ExplanationList', items.map(one =>
+      ({ ...one, ...one.causes && { causes: one.causes.map(mark) }, notes: [...one.notes, ...gaps] })))
   }
 }
 

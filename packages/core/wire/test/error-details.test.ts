@@ -1,0 +1,14 @@
+/** Goal: an error about invalid input keeps its field on the way to another node. Method: examples. */
+import type { ErrorDetails } from '@hivemind/base'
+import t from 'tap'
+import { hivemind } from '../src/generated/messages.js'
+import { fromErrorDetails, toErrorDetails } from '../src/messages/error-details.ts'
+
+t.test('an error arrives with its issue, and gains none', async t => {
+  const plain: ErrorDetails =
+    { code: 'HIVE_X', message: 'm', hint: '', exit: 2, status: 400, changed: 'no', retry: 'no' }
+  for (const error of [plain, { ...plain, issue: { field: 'port', text: 'expected a number' } }]) {
+    const bytes = hivemind.ErrorDetails.encode(fromErrorDetails(error)).finish()
+    t.strictSame(toErrorDetails(hivemind.ErrorDetails.decode(bytes)), error)
+  }
+})
