@@ -16,10 +16,11 @@ import {
 } from '../../packages/roles/hypervisor/src/hypervisor/problems.ts'
 import { fenceFails, fenceUnconfirmed } from '../../packages/roles/hypervisor/src/placement/fencing/policy.ts'
 import { placementProblems, problemOf } from '../../packages/roles/hypervisor/src/placement/problems.ts'
-import { clearNetworkProblems, runcWarnings } from '../../packages/roles/hypervisor/src/placement/security-warnings.ts'
+import {
+  clearNetworkProblems, runcWarnings, transferKeyProblems
+} from '../../packages/roles/hypervisor/src/placement/security-warnings.ts'
 import { failedPromotion, lostWritesProblems } from '../../packages/roles/hypervisor/src/placement/standbys/status.ts'
 import type { PlacementView } from '../../packages/roles/hypervisor/src/placement/view.ts'
-import { transferKeyProblem } from '../../packages/roles/hypervisor/src/shared/transfer-secret.ts'
 import { type Replica, readVm, type Vm, type Volume } from '../../packages/roles/hypervisor/src/shared/vm.ts'
 import { casesOf, dryRun, type Raised } from './case.ts'
 import { CONTAINER, type Site } from './site.ts'
@@ -50,8 +51,8 @@ const ON_NODES = casesOf('hypervisor', [
       const guests = [replica, { ...volume as Volume, grows: true }, undefined]
         .map(vm => ({ name: vm?.name ?? 'box', vm, shouldRun: true, failure: 'no space is left' }))
       return [
-        ...['its disk is full', 'its shared disk is running out of space'].flatMap(failure =>
-          hypervisorProblems([{ name: replica.name, vm: replica, shouldRun: true, failure }], new Map(), 'a')),
+        ...(['full-disk', 'full-shared-disk'] as const).flatMap(code => hypervisorProblems(
+          [{ name: replica.name, vm: replica, shouldRun: true, failure: 'its disk is full', code }], new Map(), 'a')),
         ...hypervisorProblems(guests, new Map([['san', 'it is not mounted']]), 'a'),
         ...[replica, { name: 'box' }].map(vm => refusedPortProblem(vm, 'a', 'a program has it')),
         memoryKillProblem(replica as Replica, 'a', 1, 0), oversizedDiskProblem(replica, 'a', 4_096)
@@ -119,7 +120,7 @@ const PLACEMENT = casesOf('hypervisor', [
   },
   {
     raises: ['promotion-failed'], options: dryRun('volume promote'),
-    compute: () => [{ ...failedPromotion('ledger', 'its last transfer failed'), object: 'vm/volume.ledger' }]
+    compute: () => [failedPromotion('ledger', 'its last transfer failed')]
   },
   {
     raises: ['restore-waits'],
@@ -140,7 +141,7 @@ const PLACEMENT = casesOf('hypervisor', [
       members: new Map(['a', 'b'].map(name => [name, { name, addresses: ['203.0.113.1:7400'] }]))
     } as never)
   },
-  { raises: ['transfer-key-fails'], input: 'good.token', compute: () => [transferKeyProblem('it is locked')] },
+  { raises: ['transfer-key-fails'], input: 'good.token', compute: () => transferKeyProblems('it is locked') },
   { raises: ['directory-unused'], options: dryRun('node drain'), compute: () => [unusedDirectoryProblem('/v', 'b')] },
   {
     raises: ['fence-fails', 'fence-unconfirmed'],

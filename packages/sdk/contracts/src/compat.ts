@@ -1,6 +1,7 @@
-/** Tells which options of a service older releases cannot run, for clusters whose upgrade is not finished. Pure. */
+/** What older releases cannot run, and how to read their reports, for clusters whose upgrade is not finished. Pure. */
 import type { ServiceDraft } from './applications/application.ts'
 import type { RuntimeOptions } from './applications/runtime-options.ts'
+import type { ProblemCode } from './guests/problem-code.ts'
 
 /** The options of a service's volumes, networks and routes that release 0.1.2 does not know. */
 export const newResourceOptions = (
@@ -31,3 +32,10 @@ export function withoutAppArmor<Spec extends Pick<ServiceDraft, 'appArmor' | 'ru
   delete copy.runtime?.noAppArmor
   return copy
 }
+
+/** Release 0.1.4 has no codes for the reports of a restore. It sends these words, and looks for them in ours. */
+export const RESTORE_PROGRESS = 'restoring its backup'
+export const DAMAGED_BACKUP = 'its backup is damaged'
+
+export const codeOfOlderReport = (text: string): ProblemCode =>
+  text.includes(RESTORE_PROGRESS) ? 'restoring' : text.includes(DAMAGED_BACKUP) ? 'damaged-backup' : 'other'

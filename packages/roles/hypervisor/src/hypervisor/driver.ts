@@ -7,6 +7,7 @@
  * `V` is what a driver sees of a guest's resource. A team's driver sees all of it; see `own-driver.ts` for ours.
  */
 
+import type { ProblemCode } from '@hivemind/contracts'
 import type { Socket } from 'node:net'
 import type { Duplex, Readable, Writable } from 'node:stream'
 import type { Endpoint } from '@hivemind/system'
@@ -112,6 +113,7 @@ export interface Process {
   readonly received?: GuestFact['received']
   /** What is wrong with the guest, such as a full disk or a failing health check. */
   readonly problem?: string
+  readonly problemCode?: ProblemCode
   readonly program?: ProgramFacts
 }
 
@@ -136,6 +138,19 @@ export class DisksBusyError extends Error {}
 
 /** The guest needs another one, which does not run yet. */
 export class WaitingError extends Error {}
+
+/** A failure on whose kind a remedy or another node depends. */
+export class CodedError extends Error {
+  readonly problemCode: ProblemCode
+
+  constructor (problemCode: ProblemCode, message: string, options?: ErrorOptions) {
+    super(message, options)
+    this.problemCode = problemCode
+  }
+}
+
+export const problemCodeOf = (error: unknown): ProblemCode =>
+  error instanceof CodedError ? error.problemCode : error instanceof Error ? problemCodeOf(error.cause) : 'other'
 
 export type Machine = Readonly<Record<string, number>>
 

@@ -185,8 +185,9 @@ export class Hypervisor {
   /** Collect the problems of all parts. */
   problems ({ self }: HypervisorContext): readonly Problem[] {
     const vms = new Map(this.#vms.map(vm => [vm.id, vm]))
-    const guests = [...this.#guests?.all ?? []].map(({ id, report: { name, failure } }) => ({
-      name, failure, vm: vms.get(id), shouldRun: this.#context.view.vms.get(id)?.definition['wanted'] === 'running'
+    const guests = [...this.#guests?.all ?? []].map(({ id, report: { name, failure, fact } }) => ({
+      name, failure, code: fact?.problemCode, vm: vms.get(id),
+      shouldRun: this.#context.view.vms.get(id)?.definition['wanted'] === 'running'
     }))
     const { full } = this.#storages.measure()
     const { running } = this.#networks

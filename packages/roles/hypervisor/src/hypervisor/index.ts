@@ -135,3 +135,5 @@ export const monitoring = {
     { kind: 'vm', where: { wanted: 'running' }, noun: 'guest', list: 'vm list' }
   ]
 }
+
+export { problemTypes } from './problem-types/index.ts'

@@ -37,6 +37,7 @@ import { Placement } from './placement.ts'
 import { placementProblems } from './problems.ts'
 import { ACCESS_KINDS } from './security-warnings.ts'
 import { standbyAges } from './standbys/status.ts'
+import { transferKeyProblems } from './security-warnings.ts'
 import { trackPlacement } from './view.ts'
 
 
@@ -97,7 +98,7 @@ export const role = defineRole({
   metrics: ({ view }) => placementMetrics(view, standbyAges(view, steadyNow())),
   problems: async context => [
     ...placementProblems(context.view, steadyNow(), await readListed(context)), ...placement.fencing.problems(context),
-    ...placement.transferSecret.problems
+    ...transferKeyProblems(placement.transferSecret.failure)
   ],
   every: { fences: { ms: 10_000, run: async context => await placement.fencing.check(context) } },
   sleep: placement.sleep,
@@ -117,3 +118,5 @@ export const role = defineRole({
 
 /** For the catalogue: the resources that go unserved while no node holds this role. */
 export const monitoring = { serves: [{ kind: 'hivemind-app', noun: 'application', list: 'app list' }] }
+
+export { problemTypes } from './problem-types/index.ts'

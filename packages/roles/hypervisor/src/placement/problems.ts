@@ -4,8 +4,7 @@
  */
 
 import { type Membership, volumeStateOf } from '@hivemind/contracts'
-import { type Problem, remedyText } from '@hivemind/role'
-import { showCommand, titleOf } from '../shared/advice.ts'
+import type { Problem, Step } from '@hivemind/role'
 import { hasNode, type Vm } from '../shared/vm.ts'
 import { adviceFor } from './cluster/data-sources.ts'
 import { keptProblems } from './cluster/kept-disks.ts'
@@ -13,6 +12,7 @@ import { currentFact, isDeparting } from './cluster/nodes.ts'
 import type { Reason } from './guests/reasons.ts'
 import { guestState } from './guests/state.ts'
 import { discardObstacle, type Listed } from './kept/discard-advice.ts'
+import { problem } from './problem-types/index.ts'
 import { clearNetworkProblems, runcProblems } from './security-warnings.ts'
 import { setsOf } from './standbys/groups.ts'
 import { lostWritesProblems, standbyProblems } from './standbys/status.ts'
@@ -31,18 +31,11 @@ export const placementProblems = (view: PlacementView, now: number, listed: List
   ...[...view.vms.values()].flatMap(vm => lostWritesProblems(vm, now)),
   ...keptProblems(view, name => discardObstacle(name, view, listed)),
   ...runcProblems(view, now),
-  ...view.invalid.map(({ name, problem }): Problem => ({
-    type: 'invalid-guest', object: `vm/${name}`, severity: 'warning', cause: `guest ${name} is left alone: ${problem}`,
-    remedy: `Correct it: hivemind resource change vm/${name} -d JSON`
-  }))
+  ...view.invalid.map(({ name, problem: why }) => problem('invalid-guest', `vm/${name}`, { name, why }))
 ]
 
-const restoreProblem = ({ name, head }: Membership, kind: 'restore' | 'promotion', obstacle: string): Problem => ({
-  type: 'restore-waits', object: `vm/${name}`, severity: head?.phase === 'switching' ? 'critical' : 'warning',
-  cause: `the ${kind} of ${name} waits: ${obstacle}`,
-  remedy: 'It goes on by itself once that is solved.' +
-    (kind === 'restore' ? ' To give it up, repeat its command with --cancel.' : '')
-})
+const restoreProblem = ({ name, head }: Membership, kind: 'restore' | 'promotion', why: string): Problem =>
+  problem('restore-waits', `vm/${name}`, { name, kind, why, isSwitching: head?.phase === 'switching' })
 
 export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | null {
   const state = volumeStateOf(vm)
@@ -57,47 +50,34 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
 function orderProblem (vm: Vm, view: PlacementView, now: number): Problem | null {
   if (setsOf([vm], view).some(({ promotion }) => promotion === 'switchover')) return null
   const { name, wanted } = vm
-  const { state, node, problem, code, isSettled } = guestState(vm, view)
+  const { state, node, problem: reason, code, isSettled } = guestState(vm, view)
   // A replica without a node is only a warning: its predecessor may still serve, which only the deployer knows.
   const isSuccessor = vm.type === 'replica' && state === 'placing'
-  const about = {
-    object: `vm/${name}`, remedy: remedyFor(vm, code, view, now),
-    severity: wanted === 'running' && state !== 'running' && !isSuccessor ? 'critical' : 'warning'
-  } as const
   const host = view.hosts.get(vm.parent)
   const isAbsent = host?.reachable === false
   const isLost = isAbsent || code === 'disks-lost'
   // `standbyProblems` reports this as `volume-lost`.
   if (vm.type === 'volume' && vm.standbySeconds !== undefined && isLost) return null
-  if (state === 'placing')
-    return problem === '' ? null : { ...about, type: 'no-node', cause: `${titleOf(vm)} has no node: ${problem}` }
+  const order = {
+    vm, isDown: wanted === 'running' && state !== 'running' && !isSuccessor,
+    absentNode: isAbsent ? host.name : undefined, recovery: recoveryOf(vm, code, view, now)
+  }
+  if (state === 'placing') return reason === '' ? null : problem('no-node', `vm/${name}`, { ...order, why: reason })
   const fact = currentFact(vm, view)
   if (!hasNode(vm) || COPYING.has(state) || (fact?.problem ?? '') !== '') return null
   const isSlow = !isSettled && now - (fact?.since ?? now) >= SLOW_MINUTES * 60_000
-  const why = code === 'waits-to-leave' ? '' : problem
+  const why = code === 'waits-to-leave' ? '' : reason
   if (why === '' && !isSlow) return null
-  // A volume never runs, so its wanted state says nothing.
-  const found = vm.type === 'volume' ? `is on ${node}`
-    : isSettled ? `is ${state} on ${node}` : `should be ${wanted}, and is ${state}`
   // A move that was given up has done no harm, unless the guest has to leave.
   const isPast = isSettled && code === 'move-failed' && host?.reachable === true && !isDeparting(host)
-  return {
-    ...about, ...isPast && { severity: 'info' },
-    type: 'not-as-ordered', cause: `${titleOf(vm)} ${found}${why && `: ${why}`}`,
-    dependsOn: isAbsent ? [`node/${node}`] : []
-  }
+  const dependsOn = isAbsent ? [`node/${node}`] : []
+  return problem('not-as-ordered', `vm/${name}`, { ...order, why, state, node, isSettled, isPast }, { dependsOn })
 }
 
-function remedyFor (vm: Vm, code: Reason['code'], view: PlacementView, now: number): string {
+function recoveryOf (vm: Vm, code: Reason['code'], view: PlacementView, now: number): readonly Step[] | undefined {
   const host = view.hosts.get(vm.parent)
   const isOutOfReach =
     code === 'disks-lost' || (host?.reachable === false && host.offer?.storages[vm.storage]?.shared !== true)
   const advice = vm.type === 'volume' && vm.copy === undefined && isOutOfReach ? adviceFor(vm, view, now) : undefined
-  if (advice !== undefined) return advice.remedy
-  const stranded = strandedRemedy(vm, view)
-  if (stranded !== undefined) return remedyText(stranded)
-  if (host?.reachable === false) return `Bring ${host.name} back. For its state: ${showCommand(vm)}`
-  return vm.type === 'replica' || vm.type === 'volume'
-    ? `See its state: ${showCommand(vm)}`
-    : `See its state (${showCommand(vm)}), and where it fits: hivemind vm place ${vm.name} --explain`
+  return advice?.steps ?? strandedRemedy(vm, view)
 }

@@ -1,11 +1,13 @@
 /**
- * Two security warnings: for unencrypted networks whose frames may cross the internet, and for hypervisors whose runc
- * lets a malicious image escape from its container. Pure.
+ * Security warnings: for unencrypted networks whose frames may cross the internet, for a transfer key that cannot be
+ * replaced, and for hypervisors whose runc lets a malicious image escape from its container. Pure.
  */
 import { addressesOf, type Problem, type ResourceRow } from '@hivemind/role'
 import { UNKNOWN_RUNC } from '../shared/facts.ts'
 import { contains } from '../shared/network.ts'
 import { numberOf, parseSubnet } from '../shared/subnet.ts'
+import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
+import { problem } from './problem-types/index.ts'
 import type { PlacementView } from './view.ts'
 
 /** Ranges that the internet does not route: RFC 1918, 6598, 1122, 3927 and 2544. */
@@ -23,20 +25,17 @@ export function clearNetworkProblems (
       const host = addressesOf(member).find(address => numberOf(address) !== null)
       return host !== undefined && !PRIVATE.some(subnet => contains({ subnet }, host))
     }).map(member => member.name).sort()
-    return nodes.length < 2 || exposed.length === 0 ? [] : [{
-      type: 'network-unencrypted', object: `network/${name}`, severity: 'warning', adminOnly: true,
-      cause: `network ${name} is not encrypted, and crosses the public addresses of ${exposed.slice(0, 5).join(', ')}` +
-        `${exposed.length > 5 ? ' and others' : ''}: anyone on the path can read and forge its frames`,
-      remedy: isolated === true
-        ? 'Install wireguard-tools on the hypervisors, and give its services a new network in their Compose file.'
-        : 'Move its guests to an encrypted one: hivemind network add NAME SUBNET --encrypted'
-    }]
+    return nodes.length < 2 || exposed.length === 0
+      ? []
+      : [problem('network-unencrypted', `network/${name}`, { name, nodes: exposed, isIsolated: isolated === true })]
   })
 }
 
+export const transferKeyProblems = (failure: string | null): readonly Problem[] =>
+  failure === null ? [] : [problem('transfer-key-fails', `secret/${TRANSFER_SECRET}`, failure)]
+
 /** Kinds of the core, which say who has which permission. */
 export const ACCESS_KINDS = ['person', 'access-token']
-const NAMES_SHOWN = 3
 
 /** A warning for each vulnerable version of runc. `doctor` and `plan` always show these, unlike `runcProblems`. */
 export function runcWarnings ({ hosts }: Pick<PlacementView, 'hosts'>): readonly Problem[] {
@@ -44,19 +43,8 @@ export function runcWarnings ({ hosts }: Pick<PlacementView, 'hosts'>): readonly
     .flatMap(({ name, offer }) => offer?.runc === undefined ? [] : [{ name, ...offer.runc }])
     .filter(({ version, escapes }) => escapes.length > 0 || version === UNKNOWN_RUNC)
   return [...Map.groupBy(exposed, ({ version }) => version)].map(([version, nodes]) => {
-    const names = nodes.map(({ name }) => name).sort()
-    const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
-    const escapes = new Set(nodes.flatMap(({ escapes }) => escapes))
-    const found = version === UNKNOWN_RUNC
-      ? '"runc --version" gives no version that rules out known escapes'
-      : `runc ${version} has known escapes (${[...escapes].join(', ')})`
-    return {
-      type: 'runc-escapes', object: `runc/${version}`, severity: 'warning', adminOnly: true,
-      cause: `${found}, so a prepared image may become root on ${names.slice(0, NAMES_SHOWN).join(', ')}${more}`,
-      remedy: 'Put runc 1.4.3 or later from https://github.com/opencontainers/runc/releases on each hypervisor as ' +
-        '/usr/local/sbin/runc, make it executable, and run: hivemind role update hypervisor --set ' +
-        'runc=/usr/local/sbin/runc'
-    }
+    const escapes = [...new Set(nodes.flatMap(({ escapes }) => escapes))]
+    return problem('runc-escapes', `runc/${version}`, { version, escapes, nodes: nodes.map(({ name }) => name).sort() })
   })
 }
 

@@ -3,7 +3,7 @@
  * application and a volume by its own name, and most `vm` commands refuse both. Pure.
  */
 import { applicationOfVolume, permits, restoreCommand, type VolumeIdentifier } from '@hivemind/contracts'
-import { type Step, step } from '@hivemind/role'
+import { type CommandWords, hivemind, type Step, shellLine, step } from '@hivemind/role'
 import type { Vm, Volume } from './vm.ts'
 
 type Named = Pick<Vm, 'name' | 'replica'> & { readonly volumeName?: string }
@@ -11,15 +11,15 @@ type Named = Pick<Vm, 'name' | 'replica'> & { readonly volumeName?: string }
 export const titleOf = ({ name, replica, volumeName }: Named): string =>
   volumeName !== undefined ? `the volume ${volumeName}` : `${replica === undefined ? 'guest' : 'replica'} ${name}`
 
-export function showCommand (vm: Vm): string {
-  if (vm.type === 'replica') return `hivemind app show ${vm.replica.application}`
+export function showCommand (vm: Vm): CommandWords {
+  if (vm.type === 'replica') return hivemind`app show ${vm.replica.application}`
   const isListed = vm.type === 'volume' && permits(vm, 'order') && vm.copy === undefined
-  return isListed ? `hivemind volume show ${vm.volumeName}` : `hivemind vm show ${vm.name}`
+  return isListed ? hivemind`volume show ${vm.volumeName}` : hivemind`vm show ${vm.name}`
 }
 
 /** Advice for a guest that does not run. Only the deployer starts a replica, so users can only look for the cause. */
 export const startAdvice = (vm: Vm): string =>
-  vm.type === 'replica' ? `see why: ${showCommand(vm)}` : `start it with: hivemind vm start ${vm.name}`
+  vm.type === 'replica' ? `see why: ${shellLine(showCommand(vm))}` : `start it with: hivemind vm start ${vm.name}`
 
 /**
  * Advice on how to find the node of a guest.
@@ -27,7 +27,7 @@ export const startAdvice = (vm: Vm): string =>
  * @param vm - null if the guest is unknown
  */
 export const whereAdvice = (vm: Vm | null): string =>
-  `${vm?.type === 'replica' ? showCommand(vm) : 'hivemind vm list'} shows where it is`
+  `${vm?.type === 'replica' ? shellLine(showCommand(vm)) : 'hivemind vm list'} shows where it is`
 
 export const identifierOf = (volume: Volume): VolumeIdentifier =>
   ({ name: volume.volumeName, app: applicationOfVolume(volume) })

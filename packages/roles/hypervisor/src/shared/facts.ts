@@ -4,7 +4,9 @@
  * The log has the desired state of a guest, and these facts have its observed state. They repeat the counters of the
  * `vm` resource (`install`, `run`, `move`), so that a reader can tell which order a report is about.
  */
-import { copiedAt, GUEST_TOPICS, receivedFact, replicaListeners, unreadableFact } from '@hivemind/contracts'
+import {
+  copiedAt, GUEST_TOPICS, problemCode, receivedFact, replicaListeners, unreadableFact
+} from '@hivemind/contracts'
 import * as z from 'zod'
 import { nodePorts } from './exposure.ts'
 import { keptFact } from './kept.ts'
@@ -45,6 +47,7 @@ export const guestFact = z.object({
   changed: z.boolean().default(false),
   /** Why the guest is not in its desired state; empty if it is. */
   problem: z.string().default(''),
+  problemCode,
   /** For a volume: how full it is. */
   usedPercent: z.int().optional(),
   /** The real size of a volume, or of a disk that grows. Absent up to release 0.1.2. */

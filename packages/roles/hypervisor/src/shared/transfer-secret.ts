@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import type { Context, MemberRow, Problem } from '@hivemind/role'
+import type { Context, MemberRow } from '@hivemind/role'
 
 export const TRANSFER_SECRET = 'placement.transfer'
 /** The nodes that may have the present value. It is kept as a secret, because no operator can change one. */
@@ -34,14 +34,6 @@ function admittedIn ({ hosts, members }: Nodes): Admitted {
   return { members: shortIds(ids), hosts: shortIds(ids.filter(id => hosts.has(id))) }
 }
 
-export const transferKeyProblem = (why: string): Problem => ({
-  type: 'transfer-key-fails', object: `secret/${TRANSFER_SECRET}`, severity: 'warning', adminOnly: true,
-  cause: 'the key with which hypervisors exchange images and disks cannot be kept up to date, so it may be missing, ' +
-    `or known to a removed node: ${why}`,
-  remedy: 'It is tried again every ten seconds. If the key cannot be read, pipe 32 random bytes into: ' +
-    `hivemind secret set ${TRANSFER_SECRET} --roles placement,hypervisor`
-})
-
 export class TransferSecret {
   #nextAtMs = 0
   #admitted: Admitted = { members: [], hosts: [] }
@@ -49,7 +41,7 @@ export class TransferSecret {
   #written: Admitted | null = null
   #failure: string | null = null
 
-  get problems (): readonly Problem[] { return this.#failure === null ? [] : [transferKeyProblem(this.#failure)] }
+  get failure (): string | null { return this.#failure }
 
   /** Bring the secret up to date, without waiting for that: nothing else depends on it. */
   ensure (nodes: Nodes, context: SecretContext): void {

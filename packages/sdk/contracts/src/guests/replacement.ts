@@ -12,7 +12,9 @@ import {
   type Membership, membershipIn, type PromotionMode, type Replaced, replacedField
 } from '../life-cycle/record.ts'
 import { advanceSet, enterSet, firstInstallation, type SetHead } from '../life-cycle/transitions.ts'
-import { DAMAGED_BACKUP, type Salvaged } from '../storage/salvage.ts'
+import { codeOfOlderReport } from '../compat.ts'
+import type { Salvaged } from '../storage/salvage.ts'
+import type { ProblemCode } from './problem-code.ts'
 import { GUEST_KINDS } from './replica.ts'
 
 type Definition = Readonly<Record<string, unknown>>
@@ -129,16 +131,19 @@ export interface RestoreStatus {
   readonly progress: string
   /** What `placement` waits for, or why a node fails; empty for nothing. */
   readonly obstacle: string
+  /** The kind of the obstacle, if there is one. */
+  readonly obstacleCode?: ProblemCode
   /** When a restore with `--salvage` is done: what its volumes lack. */
   readonly salvaged?: readonly Salvaged[]
 }
 
-/** A node reports progress and failures in the same field. A report that begins with this text is progress. */
-export const RESTORE_PROGRESS = 'restoring its backup'
+/** Damage does not go away, so it is useless to wait for such a restore. */
+export const hasDamagedBackup = ({ obstacle, obstacleCode }: RestoreStatus): boolean =>
+  (obstacleCode ?? codeOfOlderReport(obstacle)) === 'damaged-backup'
 
 /**
  * Detects an obstacle that will not go away by itself. A node keeps retrying, so its failure comes and goes, and the
- * time is counted from when a text was first seen. Damage does not go away, so it counts at once.
+ * time is counted from when a text was first seen.
  *
  * @returns a function that tells whether an obstacle is older than the limit
  */
@@ -147,13 +152,15 @@ export function stallWatch (limitMs = 60_000): (obstacle: string, nowMs: number)
   return (obstacle, nowMs) => {
     const sinceMs = firstSeenMs.get(obstacle) ?? nowMs
     firstSeenMs.set(obstacle, sinceMs)
-    return obstacle.includes(DAMAGED_BACKUP) || (obstacle !== '' && nowMs - sinceMs > limitMs)
+    return obstacle !== '' && nowMs - sinceMs > limitMs
   }
 }
 
-/** @param problemOf - what the node of a resource reports about it */
+interface NodeReport { readonly problem: string, readonly problemCode?: ProblemCode | undefined }
+
+/** @param reportOf - what the node of a resource reports about it */
 export function restoreStatus<Row extends GuestRow> (
-  rows: readonly Row[], problemOf: (row: Row) => string
+  rows: readonly Row[], reportOf: (row: Row) => NodeReport | undefined
 ): RestoreStatus | undefined {
   const set = replacementSets(rows).findLast(({ phase }) => phase !== 'cancelled')
   if (set === undefined) {
@@ -161,12 +168,19 @@ export function restoreStatus<Row extends GuestRow> (
       .sort((one, other) => other.at - one.at)
     return last && { id: last.set, phase: 'done', progress: '', obstacle: '' }
   }
-  const reports = set.members.filter(({ row }) => problemOf(row) !== '')
-    .map(({ row, membership }) => `${membership.name}: ${problemOf(row)}`)
-  const progress = reports.find(text => text.includes(RESTORE_PROGRESS)) ?? ''
-  const failure = reports.find(text => !text.includes(RESTORE_PROGRESS)) ?? ''
-  const obstacle = String(set.head?.row.definition['problem'] || failure)
-  return { id: set.id, phase: set.phase === 'filling' ? 'filling' : 'switching', progress, obstacle }
+  const reports = set.members.flatMap(({ row, membership }) => {
+    const { problem = '', problemCode = codeOfOlderReport(problem) } = reportOf(row) ?? {}
+    return problem === '' ? [] : { text: `${membership.name}: ${problem}`, code: problemCode }
+  })
+  const awaited = String(set.head?.row.definition['problem'] || '')
+  const obstacle = awaited === ''
+    ? reports.find(({ code }) => code !== 'restoring')
+    : { text: awaited, code: 'other' as const }
+  return {
+    id: set.id, phase: set.phase === 'filling' ? 'filling' : 'switching',
+    progress: reports.find(({ code }) => code === 'restoring')?.text ?? '',
+    obstacle: obstacle?.text ?? '', ...obstacle && { obstacleCode: obstacle.code }
+  }
 }
 
 /** A line of progress for a restore that is underway. */

@@ -5,9 +5,6 @@ import { restoredFrom } from './backup.ts'
 /** The capability of hypervisors that can salvage. The log lists it once `upgrade finish` has run. */
 export const SALVAGE = 'hypervisor.salvage/1'
 
-/** How a node begins its report on a restore that no further attempt will complete. */
-export const DAMAGED_BACKUP = 'its backup is damaged'
-
 export const salvageOption = z.boolean().optional()
   .describe('Restore the readable files of a damaged backup, and list the others.')
 

@@ -15,6 +15,7 @@ import {
 import { withRetries } from '@hivemind/command/roles'
 import {
   APPLICATION_LIMITS, type AppStatus, DEPLOYER, type RestorePlan, type RestoreRequest, restoreText, type Salvaged,
+  hasDamagedBackup,
   salvageLines, stallWatch
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
@@ -230,7 +231,8 @@ async function followRestore (
       if (failing !== '') context.progress.print(`warning: ${printable(failing)}`)
       return restoreResult('restored')
     }
-    if (isStalled(status.restore.obstacle, nowMs)) return restoreResult('stalled', wait)
+    if (hasDamagedBackup(status.restore) || isStalled(status.restore.obstacle, nowMs))
+      return restoreResult('stalled', wait)
     if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return restoreResult('failed', wait)
     if (status.restore.phase === 'done' && isLate(wait, nowMs) && !isAdvised) {
       context.progress.hint(`(the data is in place, but a service is not ready; see why: hivemind app logs ${plan.app})`)

@@ -4,8 +4,8 @@
  * one that had data, and deletes the temporary copies that `app restore --as` makes. Pure.
  */
 import {
-  cancelledReplacement, GUEST_KINDS, hasDisks, isSalvaged, lifeOf, type RestoreStatus,replacedIn, restoreStatus,
-  type ServiceSpec, unreadableFact, wipeDisks
+  cancelledReplacement, GUEST_KINDS, hasDisks, isSalvaged, lifeOf, problemCode, type RestoreStatus, replacedIn,
+  restoreStatus, type ServiceSpec, unreadableFact, wipeDisks
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -19,7 +19,7 @@ import { change, type Operation, type Planned, patch, remove } from '../model/op
 import type { RolloutState } from '../model/rollout-state.ts'
 
 const diskFact = z.object({
-  state: z.string(), install: z.int(), problem: z.string(), kept: z.unknown().optional(),
+  state: z.string(), install: z.int(), problem: z.string(), problemCode, kept: z.unknown().optional(),
   unreadable: unreadableFact.optional()
 })
 
@@ -29,7 +29,7 @@ export const diskReportOf = (row: Pick<ResourceRow, 'id' | 'parent'>, snapshot: 
 
 export function restoreOf (app: string, snapshot: Snapshot): RestoreStatus | undefined {
   const rows = snapshot.ownedBy(app, GUEST_KINDS.guest)
-  const status = restoreStatus(rows, row => diskReportOf(row, snapshot)?.problem ?? '')
+  const status = restoreStatus(rows, row => diskReportOf(row, snapshot))
   if (status?.phase !== 'done') return status
   const salvaged = rows.filter(row => replacedIn(row)?.set === status.id && isSalvaged(row)).map(row => ({
     volume: row.name, node: snapshot.view.members.find(({ id }) => id === row.parent)?.name ?? 'its node',

@@ -8,7 +8,7 @@ import {
 import { formatSize } from '@hivemind/system'
 import { isDamaged } from '@hivemind/system/restic'
 import { isQemuMachine, isVolume, type Vm } from '../../shared/vm.ts'
-import { DisksBusyError, type ReportProgress } from '../driver.ts'
+import { CodedError, DisksBusyError, type ReportProgress } from '../driver.ts'
 import { removeTree } from '../os/files.ts'
 import type { GuestPlace } from '../own-driver.ts'
 import { pointOf } from '../volumes/driver.ts'
@@ -38,7 +38,7 @@ interface Cluster {
 function damageError (vm: Vm, isSalvage: boolean): Error {
   const where = isSalvage ? ' in a part that all files need, such as its index' : ''
   const orElse = isVolume(vm) && !isSalvage ? ', or add --salvage to restore all that is still readable' : ''
-  return new Error(`${DAMAGED_BACKUP}${where}; choose another backup with --at${orElse}`)
+  return new CodedError('damaged-backup', `${DAMAGED_BACKUP}${where}; choose another backup with --at${orElse}`)
 }
 
 /** @returns for a salvage, what it has left out */

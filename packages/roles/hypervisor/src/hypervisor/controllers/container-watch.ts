@@ -18,7 +18,7 @@ import { appArmor } from '../drivers/container/spec/apparmor.ts'
 import { routesOf } from '../networks/watch/routes.ts'
 import { isFrozen } from '../os/cgroups.ts'
 import { lostControllers } from '../os/systemd-cgroups.ts'
-import { deletedDiskProblem, emptiedVolumeProblem, impairedGuestProblem, unconfinedGuestProblem } from '../problems.ts'
+import { deletedDiskProblem, impairedGuestProblem, unconfinedGuestProblem } from '../problems.ts'
 import { contentOf } from '../volumes/driver.ts'
 import { deletedFileOf, type Mount, mounts } from '../volumes/mounts.ts'
 
@@ -72,7 +72,7 @@ function volumeProblem (vm: Vm, disks: readonly Mount[], here: readonly Vm[], no
   const volume = here.filter(isVolume).find(({ name, volumeName, copy }) =>
     copy === undefined && name === resourceNameOf(volumeName) &&
     disks.some(disk => basename(disk.point) === `volume-${volumeName}` && lacksContent(disk)))
-  return volume && emptiedVolumeProblem(vm, node, volume)
+  return volume && deletedDiskProblem(vm, node, { volume })
 }
 
 /** Whether a container has lost something that each start sets up. */

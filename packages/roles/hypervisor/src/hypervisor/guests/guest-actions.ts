@@ -99,7 +99,7 @@ export class GuestActions {
     if (backup !== undefined) {
       const unreadable = await restoreGuest(place, backup, this.#node, this.#signal, progress => {
         this.#report.clearProblem() // Otherwise a repeated failure would not be shown again.
-        this.#report.show(progress)
+        this.#report.show(progress, 'restoring')
       })
       return this.#setInstalled(place, install, { unreadable })
     }

@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
-import { moveOf, nodesOf } from '@hivemind/contracts'
+import { moveOf, nodesOf, type ProblemCode } from '@hivemind/contracts'
 import { steadyNow } from '@hivemind/role'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
 import type { KeptFact } from '../../shared/kept.ts'
@@ -20,6 +20,10 @@ export const NO_FACT = {
   since: 0
 } as const satisfies GuestFact
 
+/** The fields of a fact that tell its problem. */
+export const problemFields = (text: string, code: ProblemCode = 'other'): Pick<GuestFact, 'problem' | 'problemCode'> =>
+  ({ problem: text.slice(0, PROBLEM_MAX), ...text !== '' && { problemCode: code } })
+
 export class GuestReport {
   /** The guest's name, for messages. */
   name: string
@@ -27,6 +31,7 @@ export class GuestReport {
   #fact: GuestFact | null = null
   #move: MoveFact | null = null
   #problem = ''
+  #code: ProblemCode = 'other'
   /** The last text in the fact's `problem` that was only a progress message. */
   #progress = ''
 
@@ -40,6 +45,7 @@ export class GuestReport {
   /** What the other node of a move learns; null for nothing. */
   get move (): MoveFact | null { return this.#move }
   get problem (): string { return this.#problem }
+  get code (): ProblemCode { return this.#code }
   /** The published problem; empty if that is only a progress message. */
   get failure (): string {
     const shown = this.#fact?.problem ?? ''
@@ -61,23 +67,24 @@ export class GuestReport {
   }
 
   /** Log and publish a problem. It stays until `clearProblem`. */
-  fail (problem: string): void {
+  fail (problem: string, code: ProblemCode = 'other'): void {
     if (problem === this.#problem) return
     this.#problem = problem
+    this.#code = code
     this.#node.log('warn', `${this.name}: ${problem}`)
-    this.#show(problem)
+    this.#show(problem, code)
   }
 
   /** Like `fail`. A guest whose state was never found out is reported as `unknown`, because it may well be running. */
-  failUnknown (problem: string, takesTime = false): void {
+  failUnknown (problem: string, takesTime = false, code?: ProblemCode): void {
     if (takesTime) this.#progress = problem
     this.#fact ??= { ...NO_FACT, state: 'unknown', since: steadyNow() }
-    this.fail(problem)
+    this.fail(problem, code)
   }
 
   /** Tell at once which move was given up, and why: the next round may fail before it says anything. */
   refuse (refused: number): void {
-    if (this.#fact !== null) this.publish({ ...this.#fact, refused, problem: this.#problem.slice(0, PROBLEM_MAX) })
+    this.#show(this.#problem, this.#code, { refused })
   }
 
   clearProblem (): void { this.#problem = '' }
@@ -90,13 +97,15 @@ export class GuestReport {
   }
 
   /** Publish a progress message, which the next fact replaces. */
-  show (text: string): void {
+  show (text: string, code?: ProblemCode): void {
     this.#progress = text.slice(0, PROBLEM_MAX)
-    this.#show(text)
+    this.#show(text, code)
   }
 
-  #show (text: string): void {
-    if (this.#fact !== null) this.publish({ ...this.#fact, problem: text.slice(0, PROBLEM_MAX) })
+  #show (text: string, code?: ProblemCode, change: Partial<GuestFact> = {}): void {
+    if (this.#fact === null) return
+    const { problemCode: _outdated, ...fact } = this.#fact
+    this.publish({ ...fact, ...change, ...problemFields(text, code) })
   }
 }
 

@@ -14,11 +14,11 @@ import type { GuestFact } from '../../shared/facts.ts'
 import {
   hasNode, isChangedSince, isReplica, isServiceReplica, isStandby, isVolume, restoreVm, type Vm
 } from '../../shared/vm.ts'
-import { DisksBusyError, type Process, WaitingError } from '../driver.ts'
+import { DisksBusyError, type Process, WaitingError, problemCodeOf } from '../driver.ts'
 import { Waker } from '../os/waker.ts'
 import type { Driver, GuestPlace } from '../own-driver.ts'
 import { GuestActions } from './guest-actions.ts'
-import { GuestReport } from './guest-report.ts'
+import { GuestReport, problemFields } from './guest-report.ts'
 import { noticeIncidents } from './incidents.ts'
 import { endedJob } from './jobs.ts'
 import { Keeper } from './kept/keeper.ts'
@@ -53,7 +53,7 @@ export class GuestWorker {
   /** The last failure, with the guest as it was defined then. */
   #failed: { readonly vm: Vm, readonly problem: string } | null = null
   /** What is wrong with a guest that runs. */
-  #runProblem = ''
+  #runProblem = problemFields('')
   #program: Partial<GuestFact> = {}
   #nextLookMs = POLL_MS
 
@@ -167,8 +167,9 @@ export class GuestWorker {
     const pollMs = process.process === 'running' && process.program?.young !== true ? nextRoundMs() : POLL_MS
     this.#nextLookMs = Math.max(SOON_MS, Math.min(pollMs, driver.nextLookMs?.(place) ?? pollMs))
     this.#program = { ...process.program, ...incidents }
-    this.#runProblem = process.problem ??
+    const problem = process.problem ??
       this.#actions.restarts.problemOf(place.vm, performance.now(), process.program?.exit)
+    this.#runProblem = problemFields(problem, process.problemCode)
     const { install = 0, origin = 0, copy = '', asked = 0, ports = {} } = record ?? {}
     const local = {
       ...process, install, origin, copy, hasFiles: record !== null && readdirSync(place.disks).length > 0,
@@ -185,7 +186,8 @@ export class GuestWorker {
     this.#failures++
     if (vm !== null) this.#report.name = vm.name
     this.#failed = vm === null ? null : { vm, problem: error.message }
-    this.#report.failUnknown(error.message, error instanceof DisksBusyError || error instanceof WaitingError)
+    const takesTime = error instanceof DisksBusyError || error instanceof WaitingError
+    this.#report.failUnknown(error.message, takesTime, problemCodeOf(error))
     if (vm !== null && isMoving(vm)) {
       this.#actions.mover.noteFailure(vm, error)
       this.#report.refuse(this.#actions.mover.refused)
@@ -208,8 +210,9 @@ export class GuestWorker {
     const { ports = {}, definition = {}, copiedAt, unreadable } = this.#actions.file.present ?? {}
     const move = this.#actions.mover.complete(moveFactOf(vm, local, context, ports), place, local.run)
     this.#report.publishMove(move === null ? null : { ...move, lineage: this.keeper.marks.lineage })
-    const problem = this.#report.problem ||
-      (!isStandby(vm) ? this.#runProblem : this.#node.volumes.standbyFailure(vm.id))
+    const problem = this.#report.problem !== ''
+      ? problemFields(this.#report.problem, this.#report.code)
+      : isStandby(vm) ? problemFields(this.#node.volumes.standbyFailure(vm.id)) : this.#runProblem
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
       exchanged: completedTransfer(vm, local, context), ...this.#program, ...this.keeper.marks,
@@ -221,7 +224,7 @@ export class GuestWorker {
       ...local.received !== undefined && { received: local.received },
       ...copiedAt !== undefined && { copiedAt },
       ...unreadable !== undefined && { unreadable },
-      refused: this.#actions.mover.refused, problem: problem.slice(0, 500), since: 0,
+      refused: this.#actions.mover.refused, ...problem, since: 0,
       changed: local.process === 'running' && isChangedSince(definition, vm)
     })
   }

@@ -9,6 +9,7 @@ import { factName } from '../../shared/facts.ts'
 import { isInUse, type KeptFact, neverExpires } from '../../shared/kept.ts'
 import { matcherOf } from '../../shared/selection.ts'
 import type { Vm } from '../../shared/vm.ts'
+import { problem } from '../problem-types/index.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { successorOf } from './replacement-sets.ts'
 
@@ -112,22 +113,6 @@ export function whyKept (kept: KeptDisks, view: View): string {
   return period === null ? why : `${why}; they were written after their replacement, ${period}`
 }
 
-function remedyFor (kept: KeptDisks, view: View, obstacle: string): string {
-  const { id, name, host } = kept
-  const isReplaced = successorOf(id, view) !== undefined
-  const which = `${isReplaced ? id : name} --node ${host.name}`
-  const [adopt, discard] = [`hivemind vm adopt ${which}`, `hivemind vm discard ${which} --name ${name}`]
-  const keep = `Keep them while ${obstacle}, because they may be the only good copy.`
-  if (lateWrites(kept, view) !== null) {
-    return `No other copy has those writes. To save them, open the disks under another name (${adopt} --as NAME). ` +
-      (obstacle === '' ? `Only if nobody needs them: ${discard}` : keep)
-  }
-  if (obstacle !== '') return isReplaced ? keep : `${keep} To use them: ${adopt}`
-  return isReplaced
-    ? `If the restored data is right, delete them: ${discard}`
-    : `Use them (${adopt}), or delete them: ${discard}`
-}
-
 /**
  * A problem for each guest with kept disks that never expire. An object can have only one problem of a type, so that
  * problem covers all copies.
@@ -140,14 +125,12 @@ export function keptProblems (view: View, obstacleOf: (name: string) => string):
     .sort((one, other) => Number(lateWrites(other, view) !== null) - Number(lateWrites(one, view) !== null))
   return [...Map.groupBy(waiting, ({ name }) => name).values()].map(copies => {
     const [first, ...others] = copies as [KeptDisks, ...KeptDisks[]]
-    const { name, run, host } = first
-    const more = others.length === 0 ? '' : `; there are more on ${[...new Set(others.map(one => one.host.name))].join(', ')}`
-    const remedy = remedyFor(first, view, obstacleOf(name))
-    return {
-      type: 'kept-disks', object: `vm/${name}`, severity: 'warning',
-      cause: `${host.name} keeps disks of ${name}${run === null ? '' : ', which runs there'}: ${whyKept(first, view)}${more}`,
-      remedy: others.length === 0 ? remedy : `See all of them (hivemind vm disks). ${remedy}`
-    }
+    const { id, name, run, host } = first
+    return problem('kept-disks', `vm/${name}`, {
+      id, name, node: host.name, why: whyKept(first, view), isRunning: run !== null, obstacle: obstacleOf(name),
+      isReplaced: successorOf(id, view) !== undefined, hasLateWrites: lateWrites(first, view) !== null,
+      others: [...new Set(others.map(one => one.host.name))]
+    })
   })
 }
 

@@ -6,6 +6,7 @@
  */
 import { BEHIND_INTERVALS, FIRST_LINEAGE } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
+import { problem } from '../problem-types/index.ts'
 import { mayRestartElsewhere } from '../../shared/fence.ts'
 import { isStandby } from '../../shared/vm.ts'
 import type { FenceSettings } from '../config.ts'
@@ -100,21 +101,11 @@ function hasLostMost ({ hosts, members }: PlacementView): boolean {
   return expected.filter(({ reachable }) => !reachable).length * 2 > expected.length
 }
 
-export const fenceUnconfirmed = ({ lineage }: Pick<PlacementView, 'lineage'>): Problem => ({
-  type: 'fence-unconfirmed', object: 'role/placement', severity: 'warning', adminOnly: true,
-  cause: 'this cluster was restored or recovered, so it switches no node off and promotes no standby by itself',
-  remedy: `If no other cluster uses its machines: hivemind role update placement --set fence.lineage=${lineage}`
-})
+export const fenceUnconfirmed = ({ lineage = '' }: Pick<PlacementView, 'lineage'>): Problem =>
+  problem('fence-unconfirmed', 'role/placement', lineage)
 
-export const fenceFails = ({ name, reachable }: Pick<Host, 'name' | 'reachable'>, error: string): Problem => ({
-  type: 'fence-fails', object: `node/${name}`, severity: reachable ? 'warning' : 'critical',
-  cause: `${name} ${reachable ? 'could not be switched off if it were lost' : 'cannot be switched off'}: ${error}`,
-  remedy: 'Correct the token of the provider, or the setting "fence": hivemind role show placement'
-})
+export const fenceFails = ({ name, reachable }: Pick<Host, 'name' | 'reachable'>, error: string): Problem =>
+  problem('fence-fails', `node/${name}`, { name, reachable, error })
 
-export const failoverWithheld = ({ name }: Pick<Host, 'name'>, obstacles: readonly string[]): Problem => ({
-  type: 'failover-withheld', object: `node/${name}`, severity: 'warning',
-  cause: `${name} does not fail over by itself: ${obstacles.join('; ')}`,
-  remedy: 'Bring it back, or switch it off yourself. Then promote each volume with a standby ' +
-    `(hivemind volume promote VOLUME). For guests on a shared storage: hivemind vm fence ${name} --reason TEXT`
-})
+export const failoverWithheld = ({ name }: Pick<Host, 'name'>, obstacles: readonly string[]): Problem =>
+  problem('failover-withheld', `node/${name}`, { name, obstacles })

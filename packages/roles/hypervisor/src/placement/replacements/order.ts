@@ -5,7 +5,8 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import {isSalvaged,
-  isSuspended, type ReplacementDraft, replacementRows, restoreStatus, restoreText, salvageLines, stallWatch
+  hasDamagedBackup, isSuspended, type ReplacementDraft, replacementRows, restoreStatus, restoreText, salvageLines,
+  stallWatch
 } from '@hivemind/contracts'
 import { incomplete, type ResourceRow, steadyNow } from '@hivemind/role'
 import { isGuest, type Vm } from '../../shared/vm.ts'
@@ -70,13 +71,13 @@ async function * awaitSwitch (ids: readonly string[], context: PlacementAskConte
   for (let shown = ''; ; await delay(POLL_MS, undefined, { signal: context.signal })) {
     const { view } = context
     const rows = ids.flatMap(id => view.rows.get(id) ?? [])
-    const status = restoreStatus(rows, row => currentFact(row, view)?.problem ?? '')
+    const status = restoreStatus(rows, row => currentFact(row, view) ?? undefined)
     if (status === undefined) throw incomplete('the restore was cancelled, or a later one has superseded it')
     if (status.phase === 'done') return yield * listUnreadable(rows, context)
     const message = restoreText(status)
     if (message !== shown) yield { message }
     shown = message
-    if (isStalled(status.obstacle, performance.now()))
+    if (hasDamagedBackup(status) || isStalled(status.obstacle, performance.now()))
       throw incomplete(`${message}. The restore is tried further, unless you give it up with --cancel`)
   }
 }

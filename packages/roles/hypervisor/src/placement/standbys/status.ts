@@ -1,11 +1,13 @@
 /** What users learn about standbys: their state in lists, their problems, and their ages. Pure. */
-import { APPLICATION_TAG, BEHIND_INTERVALS, MISDATED_TRANSFER, recoveryAdvice } from '@hivemind/contracts'
-import { type Problem, remedyText } from '@hivemind/role'
+import { BEHIND_INTERVALS, MISDATED_TRANSFER, recoveryAdvice } from '@hivemind/contracts'
+import type { Problem } from '@hivemind/role'
 import { formatMoment } from '@hivemind/system'
 import { identifierOf } from '../../shared/advice.ts'
 import { isStandby, isVolume, type Vm, type Volume } from '../../shared/vm.ts'
+import { resourceNameOf } from '../../shared/volume.ts'
 import { sourcesOf } from '../cluster/data-sources.ts'
 import { isDeparting, isReachable } from '../cluster/nodes.ts'
+import { problem } from '../problem-types/index.ts'
 import type { PlacementView } from '../view.ts'
 import { type Site, type StandbyGroup, setsOf, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
 import { candidatesFor, serviceRefusals } from './nodes.ts'
@@ -66,101 +68,79 @@ const LOSS_REPORTED_MS = 86_400_000
 export function lostWritesProblems (vm: Vm, now: number): readonly Problem[] {
   const { at = 0, lostAfter, lostUntil = at } = vm.replaced ?? {}
   if (lostAfter === undefined || !isVolume(vm) || isStandby(vm)) return []
-  return Math.abs(now - lostUntil) > LOSS_REPORTED_MS ? [] : [{
-    type: 'writes-lost', object: `vm/${vm.name}`, severity: 'info', since: lostUntil,
-    cause: `the volume ${vm.volumeName} has failed over to its standby, and ${lossText(lostAfter, lostUntil)}`,
-    remedy: 'Repeat those writes. If the old node returns, it keeps the copy that has them: hivemind vm disks'
-  }]
+  if (Math.abs(now - lostUntil) > LOSS_REPORTED_MS) return []
+  const loss = lossText(lostAfter, lostUntil)
+  return [problem('writes-lost', `vm/${vm.name}`, { volume: vm.volumeName, loss }, { since: lostUntil })]
 }
 
-type Finding = Pick<Problem, 'type' | 'cause' | 'remedy'> & Partial<Problem>
+const objectOf = (volume: string) => `vm/${resourceNameOf(volume)}` as const
 
 export const standbyProblems = (view: PlacementView, now: number): readonly Problem[] => standbyGroups(view)
   .filter(({ volumes }) => setsOf(volumes, view).length === 0)
   .flatMap(group => {
-    const [{ name, volumeName } = group.volumes[0]] = group.followed
-    const findings = isReachable(group.node, view)
-      ? [...standbyFindings(volumeName, group, view, now), ...obstacles(volumeName, group, view)]
-      : [lostNodeFinding(volumeName, group, view, now)]
-    return findings.map((finding): Problem => ({ object: `vm/${name}`, severity: 'warning', ...finding }))
+    const [{ volumeName } = group.volumes[0]] = group.followed
+    return isReachable(group.node, view)
+      ? [...copyProblems(volumeName, group, view, now), ...obstacles(volumeName, group, view)]
+      : [lostNodeProblem(volumeName, group, view, now)]
   })
 
 /** The problem of a group whose node is unreachable or has left, with the best way to get the data back. */
-function lostNodeFinding (name: string, group: StandbyGroup, view: PlacementView, now: number): Finding {
+function lostNodeProblem (volume: string, group: StandbyGroup, view: PlacementView, now: number): Problem {
   const promotion = promotionOf(group, view, false)
   const node = view.hosts.get(group.node)?.name
-  const others = group.volumes.map(({ volumeName }) => volumeName).filter(other => other !== name)
-  const subject = others.length === 0 ? name : `${name}, together with ${others.join(', ')},`
-  const found = `the volume ${subject} is on ${node === undefined ? 'a node that has left' : `${node}, which is unreachable`}`
+  const others = group.volumes.map(({ volumeName }) => volumeName).filter(other => other !== volume)
   const isRefused = typeof promotion === 'string'
   // One volume's standby is of no use if another volume of the group has none.
   const sources = sourcesOf(group.volumes.map(identifierOf), view, now)
     .map(one => isRefused && one.standby?.node.reachable === true ? { ...one, standby: undefined } : one)
   const obstacle = isRefused ? undefined : promotion.obstacle
   const afterForce = isRefused || obstacle === undefined ? undefined : stepsAfterForce(promotion.host, group, view)
-  const state = isRefused ? `, and ${promotion}` : `; its standby is on ${promotion.host.name}`
-  return {
-    type: 'volume-lost', severity: 'critical', dependsOn: node ? [`node/${node}`] : [],
-    cause: `${found}${state}${obstacle === undefined ? '' : `, but ${obstacle}`}`,
-    remedy: recoveryAdvice(sources, afterForce)?.remedy ?? `See its state: hivemind volume show ${name}`
-  }
+  return problem('volume-lost', objectOf(volume), {
+    volume, others, node, standby: isRefused ? promotion : { node: promotion.host.name, obstacle },
+    recovery: recoveryAdvice(sources, afterForce)?.steps
+  }, { dependsOn: node ? [`node/${node}`] : [] })
 }
 
 /** The problem of a standby that has no node, is incomplete, or is behind. */
-function standbyFindings (name: string, group: StandbyGroup, view: PlacementView, now: number): readonly Finding[] {
+function copyProblems (volume: string, group: StandbyGroup, view: PlacementView, now: number): readonly Problem[] {
   const site = siteOf(group)
   if (group.followed.length === 0) return []
   if (site === undefined) {
     const { hosts, refusal } = candidatesFor(group, view)
-    return hosts.length > 0 ? [] : [{
-      type: 'standby-missing', cause: `no node can take the standby of the volume ${name}: ${refusal}`,
-      remedy: 'Add a node with the role hypervisor, or make room on one: hivemind vm nodes'
-    }]
+    return hosts.length > 0 ? [] : [problem('standby-missing', objectOf(volume), { volume, why: refusal })]
   }
   const { node, receivedAt, isBehind } = statusOf(site, group.everySeconds, now)
   if (receivedAt !== null && !isBehind) return []
-  const failure = transferFailure(site, view)
-  const state = receivedAt === null ? 'has no complete copy yet' : `is behind, at ${formatMoment(receivedAt)}`
-  return [{
-    type: 'standby-behind', cause: `the standby of the volume ${name} on ${node} ${state}${failure && `: ${failure}`}`,
-    dependsOn: site.host.reachable ? [] : [`node/${node}`],
-    remedy: site.host.reachable
-      ? 'It catches up by itself. If it does not, check both nodes and their network, or choose a longer interval.'
-      : `Bring ${node} back. The standby then catches up by itself.`
-  }]
+  const late = { volume, node, receivedAt, failure: transferFailure(site, view), isReachable: site.host.reachable }
+  return [problem('standby-behind', objectOf(volume), late, { dependsOn: late.isReachable ? [] : [`node/${node}`] })]
 }
 
 /** Warn of what would prevent a promotion, while the volume's own node still works. */
-function obstacles (name: string, group: StandbyGroup, view: PlacementView): readonly Finding[] {
+function obstacles (volume: string, group: StandbyGroup, view: PlacementView): readonly Problem[] {
   const site = siteOf(group)
   if (site?.host.reachable !== true || group.followed.length === 0) return []
   const { host, standbys } = site
-  const unusable = (why: string, remedy: string): Finding =>
-    ({ type: 'standby-unusable', cause: `the standby of the volume ${name} on ${host.name} ${why}`, remedy })
+  const [object, standby] = [objectOf(volume), { volume, node: host.name }]
   if (isDeparting(host)) {
     const { hosts, refusal } = candidatesFor(group, view)
-    const stuck = unusable(`cannot leave: ${refusal}`, `Add a node, or run: hivemind node drain ${host.name} --undo`)
+    const stuck = { ...standby, reason: 'cannot-leave', refusal } as const
     // A drain looks for the problems of the resources that are still on its node.
     return hosts.length > 0 || group.sites.length > 1
       ? []
-      : standbys.map(one => ({ ...stuck, object: `vm/${one.name}` }))
+      : standbys.map(one => problem('standby-unusable', `vm/${one.name}`, stuck))
   }
-  const lacking = group.volumes.find(volume => !group.followed.includes(volume))
-  if (lacking !== undefined) {
-    const remedy = lacking.tags[APPLICATION_TAG] === undefined
-      ? `Give it one: hivemind volume define ${lacking.volumeName} --standby ${group.everySeconds}s`
-      : 'Give it one with x-hivemind.standby in the Compose file, and run: hivemind apply'
-    return [unusable(`cannot be promoted without one of the volume ${lacking.volumeName}`, remedy)]
-  }
+  const { volumes, followed, everySeconds } = group
+  const lacking = volumes.find(one => !followed.includes(one))
+  if (lacking !== undefined)
+    return [problem('standby-unusable', object, { ...standby, reason: 'incomplete', lacking, everySeconds })]
   const refusal = serviceRefusals(group, view).get(host.id)
-  if (refusal !== undefined)
-    return [unusable(`is where its containers cannot run: ${refusal}`,
-      remedyText(unfitStandbyRemedy(host, group, view)))]
-  const failed = standbys.find(({ problem }) => problem !== '')
-  return failed === undefined ? [] : [failedPromotion(name, failed.problem)]
+  if (refusal !== undefined) {
+    const correction = unfitStandbyRemedy(host, group, view)
+    return [problem('standby-unusable', object, { ...standby, reason: 'unfit', refusal, correction })]
+  }
+  const failed = standbys.find(one => one.problem !== '')
+  return failed === undefined ? [] : [failedPromotion(volume, failed.problem)]
 }
 
-export const failedPromotion = (name: string, why: string): Finding => ({
-  type: 'promotion-failed', severity: 'info', cause: `the volume ${name} has lost nothing, but ${why}`,
-  remedy: `A drain moves the volume instead. Otherwise try again: hivemind volume promote ${name}`
-})
+export const failedPromotion = (volume: string, why: string): Problem =>
+  problem('promotion-failed', objectOf(volume), { volume, why })

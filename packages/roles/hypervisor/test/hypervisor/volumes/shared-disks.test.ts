@@ -1,4 +1,5 @@
 /** Replicas join and leave a shared disk also when it is full, damaged or at another path. The disks are real. */
+import { problemCodeOf } from '../../../src/hypervisor/driver.ts'
 import { execFileSync } from 'node:child_process'
 import {
   mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync
@@ -75,9 +76,11 @@ for (const [kind, order, remedy] of [
     const image = { sha256: 'a'.repeat(64), format: 'rootfs', path: join(home, 'image.tar'), parameters: '' } as const
     execFileSync('tar', ['-cf', image.path, '-C', join(folder, 'upper'), '.'])
     writeFileSync(join(one.disks, 'root/image.json'), JSON.stringify(image))
-    const failure = await container.define({ ...one, image }).then(() => '', (error: Error) => error.message)
+    const error = await container.define({ ...one, image }).then(() => undefined, (error: Error) => error)
+    const failure = error?.message ?? ''
     t.match(failure, /is full.* It lacks inodes.* hivemind app restart shop web /)
-    t.match(hypervisorProblems([{ name: 'one', vm: one.vm, shouldRun: true, failure }], new Map(), 'a'), [{ remedy }])
+    const guest = { name: 'one', vm: one.vm, shouldRun: true, failure, code: problemCodeOf(error) }
+    t.match(hypervisorProblems([guest], new Map(), 'a'), [{ remedy }])
     t.equal(mayBeMounted(one), false)
   })
 }

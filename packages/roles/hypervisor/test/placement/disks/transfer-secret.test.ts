@@ -1,6 +1,7 @@
 /** Goal: the transfer key is replaced exactly when a node that has had it is out, whoever holds `placement` then. */
 import { setImmediate as settled } from 'node:timers/promises'
 import t from 'tap'
+import { transferKeyProblems } from '../../../src/placement/security-warnings.ts'
 import { TRANSFER_SECRET, TransferSecret } from '../../../src/shared/transfer-secret.ts'
 
 /** Each letter is a node. */
@@ -46,7 +47,7 @@ t.test('a key that cannot be written is a problem until a later attempt succeeds
     })
     await settled()
     nowMs += 10_000
-    return holder.problems.map(({ cause }) => cause)
+    return transferKeyProblems(holder.failure).map(({ cause }) => cause)
   }
   t.match(await attempt(), [/known to a removed node: too many secrets$/])
   isFull = false

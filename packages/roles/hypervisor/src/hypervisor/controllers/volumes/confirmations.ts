@@ -10,7 +10,8 @@ import { notFound, type Problem } from '@hivemind/role'
 import { isVolume, readVm, type Vm, type Volume } from '../../../shared/vm.ts'
 import { resourceNameOf } from '../../../shared/volume.ts'
 import type { Config } from '../../config.ts'
-import { type Doubt, unconfirmedVolumeProblem } from '../../problems.ts'
+import type { Doubt } from '../../problem-types/guests.ts'
+import { unconfirmedVolumeProblem } from '../../problems.ts'
 import type { View } from '../../view.ts'
 
 export interface ConfirmationSources {

@@ -1,8 +1,9 @@
-/** Says that the disk of a container is full, and what helps. `FULL_DISK` of problems.ts recognizes these texts. */
+/** Says that the disk of a container is full, and what helps. */
+import type { ProblemCode } from '@hivemind/contracts'
 import { existsSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { isReplica, isServiceReplica, type Replica } from '../../../../shared/vm.ts'
-import type { Process } from '../../../driver.ts'
+import { CodedError, type Process } from '../../../driver.ts'
 import type { Guest, GuestPlace } from '../../../own-driver.ts'
 import { fillAt, sizeMiBOf } from '../../../volumes/file-system.ts'
 import { floorProblem, URGENT_PERCENT } from '../../../volumes/growth.ts'
@@ -14,13 +15,14 @@ import { ROOT_FILE } from './volumes.ts'
 const FULL_PERCENT = 98
 
 /** @returns what to add to the status of a container that runs */
-export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB'> {
+export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'problemCode' | 'sizeMiB'> {
   if (!existsSync(rootOf(place))) return {}
   const { vm } = place
   const { usedPercent } = fillAt(rootOf(place))
   const shared = vm.replica?.diskGroup === undefined ? null : sharedDiskOf(place)
   // The size of a shared disk is left out, because `placement` would count it for each replica.
-  if (shared !== null && isReplica(vm)) return explain(place, sharedDiskProblem(vm, shared, usedPercent))
+  if (shared !== null && isReplica(vm))
+    return explain(place, sharedDiskProblem(vm, shared, usedPercent), 'full-shared-disk')
   if (vm.grows === true) {
     const file = join(place.disks, ROOT_FILE)
     const sizeMiB = sizeMiBOf(file)
@@ -41,7 +43,9 @@ function sharedDiskProblem ({ grows }: Replica, file: string, usedPercent: numbe
 }
 
 /** Add a lack of inodes, which `df` does not show by default, and the command for another disk. */
-function explain (place: GuestPlace, problem: string): Pick<Process, 'problem'> {
+function explain (
+  place: GuestPlace, problem: string, problemCode: ProblemCode = 'full-disk'
+): Pick<Process, 'problem' | 'problemCode'> {
   if (problem === '') return {}
   const { vm } = place
   const { bavail, blocks, ffree, files } = statfsSync(rootOf(place))
@@ -49,13 +53,13 @@ function explain (place: GuestPlace, problem: string): Pick<Process, 'problem'> 
   if (ffree / files < bavail / blocks) sentences.push('It lacks inodes, because it has too many files')
   if (isReplica(vm) && isServiceReplica(vm))
     sentences.push(`For a fresh disk, run: hivemind app restart ${vm.replica.application} ${vm.replica.service}`)
-  return { problem: sentences.join('. ') }
+  return { problem: sentences.join('. '), problemCode }
 }
 
 /** Add the cause and the remedy to a step that fails on a full disk. Linux may mount an overlay read-only there. */
 export const explainingFullDisk = (step: (guest: Guest) => Promise<void>) =>
   async (guest: Guest): Promise<void> => await step(guest).catch((cause: Error) => {
     const mayBeFull = /no space left|read-only file system/i.test(cause.message) && isMounted(rootOf(guest))
-    const problem = mayBeFull ? fullDisk(guest).problem : undefined
-    throw problem === undefined ? cause : new Error(`${problem} (${cause.message})`, { cause })
+    const { problem, problemCode } = mayBeFull ? fullDisk(guest) : {}
+    throw problemCode === undefined ? cause : new CodedError(problemCode, `${problem} (${cause.message})`, { cause })
   })

@@ -1,0 +1,128 @@
+/** The types of problems of the guests' networks. Pure. */
+import { defineProblem, type Step, step } from '@hivemind/role'
+import type { Flow } from '../networks/watch/drops.ts'
+import type { Route } from '../networks/watch/routes.ts'
+
+interface OfNetwork { readonly network: string, readonly node: string }
+interface ForeignRoutes { readonly routes: readonly Route[], readonly isInUse: boolean }
+
+interface BrokenTunnel {
+  readonly ends: readonly string[]
+  readonly port: number
+  /** The MTU that works between its ends; null if no packet passes. */
+  readonly mtu: number | null
+}
+
+function tunnelRemedy ({ ends, port, mtu }: BrokenTunnel): readonly Step[] {
+  const both = ends.join(' and ')
+  return mtu === null
+    ? [
+        step(`Open UDP port ${port} between ${both} in both directions, in the firewalls of the nodes and of their ` +
+          'provider.'),
+        step('The firewall of a node must also accept what arrives on the devices hn*.'),
+        step('If the port is open, look for lost packets with ping.')
+      ]
+    : [
+        step('Repair the network between them.'),
+        step(`Or give the network cards of ${both} that MTU (`, ['ip', 'link', 'set', 'DEVICE', 'mtu', String(mtu)],
+          '), also in their network configuration, and restart the guests that are then reported.')
+      ]
+}
+
+const DROPPED: Readonly<Record<Flow, string>> = {
+  inside: 'the packets that the node forwards for guests',
+  outside: 'the packets that the node forwards from guests to the outside',
+  resolver: 'the DNS queries of guests'
+}
+
+export const networkProblemTypes = {
+  'network-fails': defineProblem({
+    about: ['network'],
+    meaning: 'The node cannot set up a network of guests, or a foreign route covers a part of it.',
+    advice: 'Remove the cause. The node tries again every 30 seconds.',
+    cause: (found: OfNetwork & (ForeignRoutes | { why: string })) =>
+      `network ${found.network} on ${found.node}: ` + ('routes' in found
+        ? 'a more specific route leads a part of its addresses elsewhere: ' +
+          found.routes.slice(0, 3).map(({ text }) => text).join(', ')
+        : found.why),
+    remedy: found => 'routes' in found
+      ? [
+          step(`Find what adds it on ${found.node}, such as a VPN.`),
+          step('Remove it there (', ['ip', 'route', 'delete', ...found.routes[0]?.text.split(' ') ?? []],
+            '), or give the guests another subnet.')
+        ]
+      : [step('Correct that on the node. It tries again every 30 seconds.')],
+    severity: {
+      rule: 'warning, or critical if a route covers an address in use',
+      of: found => 'routes' in found && found.isInUse ? 'critical' : 'warning'
+    }
+  }),
+
+  'tunnel-fails': defineProblem({
+    about: ['tunnel'],
+    meaning: 'No packets, or only small ones, pass between two hypervisors.',
+    advice: 'Open the named port in the firewalls between them, or [give their network devices the named ' +
+      'MTU](../how-to/nodes.md#use-a-vpn-or-a-private-network).',
+    cause: ({ ends, port, mtu }: BrokenTunnel & { isInUse: boolean }) => mtu === null
+      ? `no packet passes the tunnel between ${ends.join(' and ')} on UDP port ${port}, although both nodes are up`
+      : `the tunnel between ${ends.join(' and ')} loses large packets, so large answers hang; ` +
+        `an MTU of ${mtu} works between them`,
+    remedy: tunnelRemedy,
+    severity: {
+      rule: 'critical if either node has a guest that could use it, otherwise warning',
+      of: ({ isInUse }) => isInUse ? 'critical' : 'warning'
+    }
+  }),
+
+  'network-split': defineProblem({
+    about: ['network'], severity: 'critical',
+    meaning: 'A network with guests uses such a tunnel.',
+    advice: 'Follow the remedy of `tunnel-fails`.',
+    cause: ({ network, ends }: BrokenTunnel & { network: string }) =>
+      `the network ${network} does not work between ${ends.join(' and ')}`,
+    remedy: tunnelRemedy
+  }),
+
+  // An admin may want to keep guests from the outside, so that is only a warning.
+  'firewall-drops': defineProblem({
+    about: ['network'],
+    meaning: 'Another firewall on the node drops the connections of guests.',
+    advice: '[Let it accept the devices `hn*`](../how-to/guest-networks.md#what-a-node-needs).',
+    cause: ({ network, node, flow }: OfNetwork & { flow: Flow }) =>
+      `another firewall on ${node} drops ${DROPPED[flow]}, which affects the network ${network}`,
+    remedy: ({ node, flow }) => [
+      step(`Find its ${flow === 'resolver' ? 'input' : 'forward'} chain on ${node} (`, ['nft', 'list', 'ruleset'], ','),
+      step('or ', ['iptables', '-S'], '), and let it accept the packets from and to the devices hn*.')
+    ],
+    severity: {
+      rule: 'critical, or warning for traffic to the outside',
+      of: ({ flow }) => flow === 'outside' ? 'warning' : 'critical'
+    }
+  }),
+
+  // It is a warning because the history of problems keeps none of the severity `info`.
+  'network-repaired': defineProblem({
+    about: ['node'], severity: 'warning',
+    meaning: 'The node has just restored rules, devices or programs of its networks.',
+    advice: 'If it returns, find the program that removes them.',
+    cause: ({ node, restored }: { node: string, restored: readonly string[] }) =>
+      `${node} has restored what something else had removed, changed or stopped: ${restored.join('; ')}`,
+    remedy: () => [
+      step('This ends by itself. If it returns, find the program that does it, such as a firewall that runs ' +
+        '"flush ruleset", or a network manager that takes over the devices hn* and hg*.')
+    ]
+  }),
+
+  'forwarding-unfiltered': defineProblem({
+    about: ['node'], severity: 'info', adminOnly: true,
+    meaning: 'The node forwards packets between other hosts.',
+    advice: 'Unless it is a router, turn [forwarding](../how-to/guest-networks.md#forwarding) off once.',
+    cause: (node: string) =>
+      `${node} forwards packets between other hosts, and an earlier release may have turned that on`,
+    remedy: () => [
+      step('This ends with its next reboot.'),
+      step('If it is no router, run there: ', ['sysctl', '-w', 'net.ipv4.ip_forward=0'], '.'),
+      step('Within three seconds it is turned on again, for guests only; until then they have no way out.')
+    ]
+  })
+}

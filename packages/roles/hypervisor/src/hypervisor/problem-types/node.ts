@@ -1,0 +1,69 @@
+/** The types of problems of this node's storages, drivers and memory. Pure. */
+import { defineProblem, hivemind, step } from '@hivemind/role'
+import { NEARLY_FULL_PERCENT } from '../os/storages.ts'
+
+interface Fault { readonly node: string, readonly why: string }
+
+export const nodeProblemTypes = {
+  'storage-full': defineProblem({
+    about: ['storage'], severity: 'warning',
+    meaning: 'A storage is at least 95 % full.',
+    advice: '[Remove snapshots, images or kept disks](../how-to/disk-space.md#a-node-is-full), or enlarge it.',
+    cause: ({ name, node }: { name: string, node: string }) =>
+      `storage ${name} on ${node} is at least ${NEARLY_FULL_PERCENT} % full; when it is full, its guests cannot write`,
+    remedy: () => [
+      step('Remove snapshots, images (', hivemind`image list`, ')'),
+      step('or kept disks (', hivemind`vm disks`,
+        ') that you do not need, move a guest away, or make the storage larger.')
+    ]
+  }),
+
+  'directory-unused': defineProblem({
+    about: ['node'], severity: 'warning', adminOnly: true,
+    meaning: 'The setting `directory` has changed, and the node still has guests or kept disks in the former one.',
+    advice: 'Drain the node, and discard its kept disks.',
+    cause: ({ node, present }: { node: string, present: string }) =>
+      `${node} does not follow the setting "directory" yet, because it has guests or kept disks in ${present}`,
+    remedy: ({ node }) => [
+      step('Move its guests away (', hivemind`node drain ${node}`, '),'),
+      step('discard its kept disks (', hivemind`vm disks`, '), restart its agent, and end the drain.'),
+      step('Or give the setting its former value.')
+    ]
+  }),
+
+  'storage-fails': defineProblem({
+    about: ['storage'], severity: 'warning',
+    meaning: 'A storage cannot be used, or has hung for two seconds. Only the commands for its own guests wait.',
+    advice: 'Mount it, or correct the setting `storages`.',
+    cause: ({ name, why }: { name: string, why: string }) => `storage ${name} cannot be used: ${why}`,
+    remedy: () => [step('Mount it, or correct the setting "storages": ', hivemind`role show hypervisor`)]
+  }),
+
+  'driver-fails': defineProblem({
+    about: ['node'], severity: 'warning',
+    meaning: 'The node has lost something that the driver of its running guests needs, such as runc.',
+    advice: 'Install it again.',
+    cause: ({ node, driver, why }: Fault & { driver: string }) =>
+      `${node} could not restart its guests with the driver ${driver}: ${why}`,
+    remedy: () => [step('Correct that on the node. It checks again every 30 seconds.')]
+  }),
+
+  'shared-memory-fails': defineProblem({
+    about: ['node'], severity: 'critical',
+    meaning: 'The node cannot cap the services without `mem_limit`.',
+    advice: 'Let the agent write to the memory controller, or give each service a `mem_limit`.',
+    cause: ({ node, why }: Fault) => `${node} cannot cap the memory of its services without mem_limit: ${why}`,
+    remedy: () =>
+      [step('Let the agent write to the memory controller in /sys/fs/cgroup, or give these services a mem_limit.')]
+  }),
+
+  'runc-unusable': defineProblem({
+    about: ['node'], severity: 'warning', adminOnly: true,
+    meaning: 'The program in the setting `runc` does not work.',
+    advice: 'Install it, or correct the setting.',
+    cause: ({ node, why }: Fault) => `${node} uses the runc of its system, and not that of the setting "runc": ${why}`,
+    remedy: () => [
+      step('Put that program on the node, or correct the setting: ', hivemind`role update hypervisor --set runc=PATH`)
+    ]
+  })
+}

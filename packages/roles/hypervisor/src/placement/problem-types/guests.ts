@@ -1,0 +1,125 @@
+/** The types of problems of guests that are not as ordered, and of their kept disks. Pure. */
+import { defineProblem, hivemind, type Step, step } from '@hivemind/role'
+import { showCommand, titleOf } from '../../shared/advice.ts'
+import type { Vm } from '../../shared/vm.ts'
+
+interface UnmetOrder {
+  readonly vm: Vm
+  readonly why: string
+  /** It should run, and does not. */
+  readonly isDown: boolean
+  /** The name of its node, if that is unreachable. */
+  readonly absentNode: string | undefined
+  /** How it gets to its data, if that is the obstacle. */
+  readonly recovery: readonly Step[] | undefined
+}
+
+function orderRemedy ({ vm, absentNode, recovery }: UnmetOrder): readonly Step[] {
+  if (recovery !== undefined) return recovery
+  if (absentNode !== undefined) return [step(`Bring ${absentNode} back.`), step('For its state: ', showCommand(vm))]
+  if (vm.type === 'replica' || vm.type === 'volume') return [step('See its state: ', showCommand(vm))]
+  return [
+    step('See its state (', showCommand(vm), '),'), step('and where it fits: ', hivemind`vm place ${vm.name} --explain`)
+  ]
+}
+
+interface KeptCopy {
+  readonly id: string
+  readonly name: string
+  readonly node: string
+  readonly why: string
+  readonly isRunning: boolean
+  readonly isReplaced: boolean
+  readonly hasLateWrites: boolean
+  /** Why the disks may still be needed; empty if nothing speaks for that. */
+  readonly obstacle: string
+  /** The nodes with further copies. */
+  readonly others: readonly string[]
+}
+
+function keptRemedy ({ id, name, node, isReplaced, hasLateWrites, obstacle }: KeptCopy): readonly Step[] {
+  const which = isReplaced ? id : name
+  const adopt = hivemind`vm adopt ${which} --node ${node}`
+  const discard = hivemind`vm discard ${which} --node ${node} --name ${name}`
+  const keep = step(`Keep them while ${obstacle}, because they may be the only good copy.`)
+  if (hasLateWrites) {
+    return [
+      step('No other copy has those writes. To save them, open the disks under another name (',
+        hivemind`vm adopt ${which} --node ${node} --as NAME`, ').'),
+      obstacle === '' ? step('Only if nobody needs them: ', discard) : keep
+    ]
+  }
+  if (obstacle !== '') return isReplaced ? [keep] : [keep, step('To use them: ', adopt)]
+  return isReplaced
+    ? [step('If the restored data is right, delete them: ', discard)]
+    : [step('Use them (', adopt, '),'), step('or delete them: ', discard)]
+}
+
+export const guestProblemTypes = {
+  'no-node': defineProblem({
+    about: ['vm'],
+    meaning: 'No node fits, or the node with its disks has left the cluster.',
+    advice: 'Free some capacity, or restore the volume.',
+    cause: ({ vm, why }: UnmetOrder) => `${titleOf(vm)} has no node: ${why}`,
+    remedy: orderRemedy,
+    severity: {
+      rule: 'critical if it should run, otherwise warning',
+      of: ({ isDown }) => isDown ? 'critical' : 'warning'
+    }
+  }),
+
+  'not-as-ordered': defineProblem({
+    about: ['vm'],
+    meaning: 'Its node is unreachable, it cannot move, or an order takes over ten minutes.',
+    advice: 'Bring the node back, or remove the named obstacle.',
+    cause: (order: UnmetOrder & { state: string, node: string, isSettled: boolean, isPast: boolean }) => {
+      const { vm, why, state, node, isSettled } = order
+      // A volume never runs, so its wanted state says nothing.
+      const found = vm.type === 'volume' ? `is on ${node}`
+        : isSettled ? `is ${state} on ${node}` : `should be ${vm.wanted}, and is ${state}`
+      return `${titleOf(vm)} ${found}${why && `: ${why}`}`
+    },
+    remedy: orderRemedy,
+    severity: {
+      rule: 'critical if it should run and does not, info for a move that was given up without harm, otherwise warning',
+      of: ({ isPast, isDown }) => isPast ? 'info' : isDown ? 'critical' : 'warning'
+    }
+  }),
+
+  'invalid-guest': defineProblem({
+    about: ['vm'], severity: 'warning',
+    meaning: 'Its definition cannot be read.',
+    advice: 'Correct the resource.',
+    cause: ({ name, why }: { name: string, why: string }) => `guest ${name} is left alone: ${why}`,
+    remedy: ({ name }) => [step('Correct it: ', hivemind`resource change vm/${name} -d JSON`)]
+  }),
+
+  'kept-disks': defineProblem({
+    about: ['vm'], severity: 'warning', impact: 'aside',
+    meaning: 'A node keeps disks that the log does not describe. If they were written after their replacement, the ' +
+      'problem names the period.',
+    advice: 'Run `vm adopt` or `vm discard`. While their application has another problem, the remedy says to keep ' +
+      'them.',
+    cause: ({ name, node, isRunning, why, others }: KeptCopy) =>
+      `${node} keeps disks of ${name}${isRunning ? ', which runs there' : ''}: ${why}` +
+      (others.length === 0 ? '' : `; there are more on ${others.join(', ')}`),
+    remedy: kept =>
+      [...kept.others.length === 0 ? [] : [step('See all of them (', hivemind`vm disks`, ').')], ...keptRemedy(kept)]
+  }),
+
+  'restore-waits': defineProblem({
+    about: ['vm'],
+    meaning: 'A restore or promotion cannot go on.',
+    advice: 'Remove the cause, or [cancel the restore](../how-to/restores.md#when-a-restore-is-stuck).',
+    cause: ({ name, kind, why }: { name: string, kind: 'restore' | 'promotion', why: string, isSwitching: boolean }) =>
+      `the ${kind} of ${name} waits: ${why}`,
+    remedy: ({ kind }) => [
+      step('It goes on by itself once that is solved.'),
+      ...kind === 'restore' ? [step('To give it up, repeat its command with --cancel.')] : []
+    ],
+    severity: {
+      rule: 'critical while it switches, otherwise warning',
+      of: ({ isSwitching }) => isSwitching ? 'critical' : 'warning'
+    }
+  })
+}

@@ -1,0 +1,64 @@
+/** Remedies keep their commands whole, and follow the code of a failure whatever its words are. */
+import {
+  type DataSources, hasDamagedBackup, type ProblemCode, recoveryAdvice, replacementRows, restoreStatus
+} from '@hivemind/contracts'
+import { parseProblems } from '@hivemind/role/protocol'
+import t from 'tap'
+import { CodedError, problemCodeOf } from '../../src/hypervisor/driver.ts'
+import { GuestReport } from '../../src/hypervisor/guests/guest-report.ts'
+import { hypervisorProblems } from '../../src/hypervisor/problems.ts'
+import { newVm, type Replica } from '../../src/shared/vm.ts'
+import { storedVm } from '../support/records.ts'
+
+t.test('the advice for two lost volumes reaches the agent with all its commands', async t => {
+  const node = { id: 'N2', name: 'frankfurt-2', reachable: true, facts: {} }
+  const lost = (key: string): DataSources => ({
+    name: `shop_${key}`, app: 'shop', disk: { state: 'lost' }, standby: undefined, replacement: undefined,
+    kept: [{ id: `R${key}`, node, wasStandby: true, returnsBy: 'adopt' }],
+    backup: { name: 'b1', at: 1, atText: '2026-01-01 03:00' }
+  })
+  const advice = recoveryAdvice([lost('data'), lost('uploads')])
+  const [sent] = parseProblems([{ type: 'no-node', object: 'vm/volume.shop_data', severity: 'critical', ...advice }])
+  t.match(sent?.remedy, /^.{400,} volume.shop_uploads --tags hivemind-app=shop$/)
+  t.strictSame(sent?.steps?.map(({ command }) => command?.join(' ')), [
+    'hivemind vm adopt Rdata --node frankfurt-2 --as shop_data',
+    'hivemind vm define volume.shop_data --tags hivemind-app=shop',
+    'hivemind vm adopt Ruploads --node frankfurt-2 --as shop_uploads',
+    'hivemind vm define volume.shop_uploads --tags hivemind-app=shop'
+  ])
+})
+
+t.test('the remedy of a replica follows the code of its failure', async t => {
+  const replica = { application: 'shop', service: 'web' }
+  const vm = { ...storedVm(newVm('web'), {}), type: 'replica', replica } as unknown as Replica
+  const remedyOf = (failure: string, code: ProblemCode): string | undefined =>
+    hypervisorProblems([{ name: 'web', vm, shouldRun: true, failure, code }], new Map(), 'a')[0]?.remedy
+  t.match(remedyOf('no room', 'full-disk'), /^Replacing the replica/)
+  t.match(remedyOf('no room', 'full-shared-disk'), /^Restart the service that has filled the disk/)
+  t.match(remedyOf('its disk is full', 'other'), /^Read its output/)
+})
+
+t.test('a fact has the code of a failure for as long as it has its text', async t => {
+  const report = new GuestReport('R1', { log: () => {}, changed: () => {} })
+  const error = new Error('it cannot start', { cause: new CodedError('full-disk', 'no room') })
+  report.failUnknown(error.message, false, problemCodeOf(error))
+  report.refuse(1)
+  t.equal(report.fact?.problemCode, 'full-disk')
+  report.retract(error.message)
+  t.equal(report.fact?.problemCode, undefined)
+})
+
+t.test('a restore is judged by the code of a report, and by its words only if an older node sends it', async t => {
+  const rows = replacementRows([{ name: 'volume.data', tags: {}, definition: {} }], 'abcdef0123456789', 1, [])
+  for (const [problem, problemCode, expected] of [
+    ['half done', 'restoring', 'progress'],
+    ['bad pack', 'damaged-backup', 'damage'],
+    ['an error while restoring its backup', 'other', 'obstacle'],
+    ['restoring its backup: 1 GiB in 9 s', undefined, 'progress'],
+    ['its backup is damaged; choose another', undefined, 'damage']
+  ] as const) {
+    const status = restoreStatus(rows, () => ({ problem, problemCode }))
+    const found = status && (hasDamagedBackup(status) ? 'damage' : status.obstacle === '' ? 'progress' : 'obstacle')
+    t.equal(found, expected, problem)
+  }
+})
