@@ -109,3 +109,6 @@ export function closeResolverDirectory (directory: string, pid: number): void {
   chownSync(directory, uid, statSync(`/proc/${pid}`).gid)
   chmodSync(directory, 0o750)
 }
+
+/** Release 0.1.4 recognises a failed move by these first words of the field `problem`. */
+export const MOVE_FAILED = 'it did not move'

@@ -47,7 +47,7 @@ export class Placement {
   readonly transferSecret = new TransferSecret()
 
   readonly sleep: Sleep<Config, PlacementView> = {
-    until: context => hasTimers(context) || this.transferSecret.problems.length > 0 ? 0 : Infinity,
+    until: context => hasTimers(context) || this.transferSecret.failure !== null ? 0 : Infinity,
     save: () => this.#addresses.last,
     restore: last => { this.#addresses = new AddressAssigner(last as LastAddresses) }
   }

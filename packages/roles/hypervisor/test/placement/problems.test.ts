@@ -37,6 +37,7 @@ const CASES: ReadonlyArray<readonly [string, Partial<PublishedVm>, Partial<Guest
   ['one that never starts', {}, { state: 'starting' }, {}, /^critical not-as-ordered: .*running, and is starting$/],
   ['one on a lost node', {}, {}, { reachable: false }, /^critical not-as-ordered: .*a is unreachable$/],
   ['one whose move was given up', { problem: 'it did not move: b is unreachable' }, {}, {}, /^info not-as-ordered/],
+  ['one whose failed move has other words', { problem: 'b refused it' }, {}, {}, /^info not-as-ordered/],
   ['one that cannot leave', {}, {}, { isDraining: true }, /^warning not-as-ordered: .*cannot leave a/]
 ]
 for (const [what, vm, fact, over, expected] of CASES) {

@@ -67,7 +67,7 @@ export class GuestWorker {
     this.keeper = new Keeper(id, node, this.#actions, this.#report)
   }
 
-  get report (): Pick<GuestReport, 'name' | 'failure'> { return this.#report }
+  get report (): Pick<GuestReport, 'name' | 'failure' | 'fact'> { return this.#report }
   get fact (): GuestReport['fact'] { return this.#report.fact }
   get move (): GuestReport['move'] { return this.#report.move }
 

@@ -9,7 +9,7 @@
 import { hasEverMoved } from '@hivemind/contracts'
 import type { ExitFact } from '../../shared/run-options.ts'
 import { isJob, type Vm } from '../../shared/vm.ts'
-import type { Process } from '../driver.ts'
+import { type Process, problemCodeOf } from '../driver.ts'
 import { unlessFull } from '../os/files.ts'
 import type { GuestFile } from './record.ts'
 import { lacksDisks } from './step.ts'
@@ -23,7 +23,7 @@ export async function startOnce (vm: Vm, file: GuestFile, start: () => Promise<v
   if (!isJob(vm)) return await start()
   file.write(vm, { job: {} })
   try { await start() } catch (error) {
-    unlessFull(() => file.write(vm, { job: { problem: (error as Error).message } }))
+    unlessFull(() => file.write(vm, { job: { problem: (error as Error).message, problemCode: problemCodeOf(error) } }))
     throw error
   }
 }
@@ -34,9 +34,9 @@ export function endedJob (vm: Vm, file: GuestFile, found: Process): Process | nu
   const { job, install = 0 } = file.present ?? {}
   // A job without a record may still have run: the record does not move with it, and is lost with its disks.
   if (job === undefined && !hasEverMoved(vm) && !lacksDisks(vm, { install })) return null
-  const { problem, exit: saved } = job ?? {}
+  const { problem, problemCode = 'other', exit: saved } = job ?? {}
   const seen = problem === undefined ? found.program?.exit : undefined
   if (seen !== undefined && saved === undefined) unlessFull(() => file.write(vm, { job: { exit: seen } }))
   const exit: ExitFact = { ...saved ?? seen ?? (problem === undefined ? INTERRUPTED : NOT_STARTED), run: vm.run }
-  return { ...found, ended: vm.run, program: { exit }, ...problem !== undefined && { problem } }
+  return { ...found, ended: vm.run, program: { exit }, ...problem !== undefined && { problem, problemCode } }
 }

@@ -7,7 +7,7 @@
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { diskLabelOf, moveLabelOf, movesTo, programExit, unreadableFact } from '@hivemind/contracts'
+import { diskLabelOf, moveLabelOf, movesTo, problemCode, programExit, unreadableFact } from '@hivemind/contracts'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import type { Vm } from '../../shared/vm.ts'
@@ -43,7 +43,7 @@ const record = z.object({
   /** For a volume that was restored with `--salvage`: what it lacks. */
   unreadable: unreadableFact.optional(),
   /** This is written just before a job is started. `problem` says why the start has failed. */
-  job: z.object({ exit: programExit.optional(), problem: z.string().optional() }).optional()
+  job: z.object({ exit: programExit.optional(), problem: z.string().optional(), problemCode }).optional()
 })
 export type GuestRecord = z.output<typeof record>
 

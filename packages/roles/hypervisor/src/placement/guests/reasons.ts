@@ -1,4 +1,7 @@
 /** Why a guest or volume is not as it was ordered: a code for decisions, and a text for users. Pure. */
+import { membershipOf } from '@hivemind/contracts'
+import { MOVE_FAILED } from '../../compat.ts'
+import { hasNode, isReplica, isStandby, type Vm } from '../../shared/vm.ts'
 
 export interface Reason {
   readonly code: 'none' | 'disks-lost' | 'waits-to-leave' | 'move-failed' | 'other'
@@ -13,13 +16,16 @@ export const WAITS_TO_LEAVE: Reason = { code: 'waits-to-leave', text: 'it waits 
 /** A reason on which no decision depends. */
 export const otherReason = (text: string): Reason => ({ code: 'other', text })
 
-/** The log stores only the text, and other releases recognise it too, so this must not be reworded. */
-const MOVE_FAILED = 'it did not move'
-
 /** The field `problem` after a move was given up. */
 export const failedMoveText = (why: string): string => `${MOVE_FAILED}: ${why}`
 
-export function storedReason ({ problem: text }: { readonly problem: string }): Reason {
+/**
+ * The state of a resource tells what its field `problem` is about. A replica without a node has the scheduler's
+ * refusal there, the head of a restore its obstacle, and a standby its failed promotion. All others have a failed move.
+ */
+export function storedReason (vm: Vm): Reason {
+  const { problem: text } = vm
   if (text === '') return NO_REASON
-  return { code: text.startsWith(MOVE_FAILED) ? 'move-failed' : 'other', text }
+  const isOther = (isReplica(vm) && !hasNode(vm)) || membershipOf(vm)?.head !== undefined || isStandby(vm)
+  return { code: isOther ? 'other' : 'move-failed', text }
 }
