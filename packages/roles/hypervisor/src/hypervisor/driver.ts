@@ -7,9 +7,9 @@
  * `V` is what a driver sees of a guest's resource. A team's driver sees all of it; see `own-driver.ts` for ours.
  */
 
-import type { ProblemCode } from '@hivemind/contracts'
 import type { Socket } from 'node:net'
 import type { Duplex, Readable, Writable } from 'node:stream'
+import type { ProblemCode } from '@hivemind/contracts'
 import type { Endpoint } from '@hivemind/system'
 import type { GuestFact } from '../shared/facts.ts'
 import type { ProgramFacts } from '../shared/run-options.ts'

@@ -35,9 +35,8 @@ import { resourceLosses } from './losses/resources.ts'
 import { placementMetrics } from './metrics.ts'
 import { Placement } from './placement.ts'
 import { placementProblems } from './problems.ts'
-import { ACCESS_KINDS } from './security-warnings.ts'
+import { ACCESS_KINDS, transferKeyProblems } from './security-warnings.ts'
 import { standbyAges } from './standbys/status.ts'
-import { transferKeyProblems } from './security-warnings.ts'
 import { trackPlacement } from './view.ts'
 
 

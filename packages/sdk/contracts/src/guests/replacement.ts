@@ -8,11 +8,12 @@
  * The log changes one resource at a time. So only the head of a set has its phase, and the head is created first and
  * renamed last: one write decides whether a whole set takes effect or none of it does.
  */
+
+import { codeOfOlderReport } from '../compat.ts'
 import {
   type Membership, membershipIn, type PromotionMode, type Replaced, replacedField
 } from '../life-cycle/record.ts'
 import { advanceSet, enterSet, firstInstallation, type SetHead } from '../life-cycle/transitions.ts'
-import { codeOfOlderReport } from '../compat.ts'
 import type { Salvaged } from '../storage/salvage.ts'
 import type { ProblemCode } from './problem-code.ts'
 import { GUEST_KINDS } from './replica.ts'

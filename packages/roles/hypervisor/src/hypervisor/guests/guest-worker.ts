@@ -14,7 +14,7 @@ import type { GuestFact } from '../../shared/facts.ts'
 import {
   hasNode, isChangedSince, isReplica, isServiceReplica, isStandby, isVolume, restoreVm, type Vm
 } from '../../shared/vm.ts'
-import { DisksBusyError, type Process, WaitingError, problemCodeOf } from '../driver.ts'
+import { DisksBusyError, type Process, problemCodeOf, WaitingError } from '../driver.ts'
 import { Waker } from '../os/waker.ts'
 import type { Driver, GuestPlace } from '../own-driver.ts'
 import { GuestActions } from './guest-actions.ts'

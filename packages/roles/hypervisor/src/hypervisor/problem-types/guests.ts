@@ -142,10 +142,12 @@ export const guestProblemTypes = {
       'reported if a volume has lost the directory of its files, and so its data.',
     advice: 'Copy the device back to the file, and then restart the container. Without the directory, [restore the ' +
       'volume](../how-to/restores.md), or let it begin empty.',
-    cause: ({ vm, node, lost }: OnNode & { lost: DeletedFile | { volume: Volume } }) =>
-      `${titleOf(vm)} on ${node}: ` + ('volume' in lost
+    cause: ({ vm, node, lost }: OnNode & { lost: DeletedFile | { volume: Volume } }) => {
+      const why = 'volume' in lost
         ? `${titleOf(lost.volume)} has lost the directory of its files`
-        : `the file of ${lost.title} was deleted, so that data is lost when the container stops`),
+        : `the file of ${lost.title} was deleted, so that data is lost when the container stops`
+      return `${titleOf(vm)} on ${node}: ${why}`
+    },
     remedy: ({ vm, node, lost }) => 'volume' in lost
       ? encloseSteps('A restart does not help, so ', [restoreAdvice(lost.volume)])
       : [

@@ -40,11 +40,13 @@ export const networkProblemTypes = {
     about: ['network'],
     meaning: 'The node cannot set up a network of guests, or a foreign route covers a part of it.',
     advice: 'Remove the cause. The node tries again every 30 seconds.',
-    cause: (found: OfNetwork & (ForeignRoutes | { why: string })) =>
-      `network ${found.network} on ${found.node}: ` + ('routes' in found
+    cause: (found: OfNetwork & (ForeignRoutes | { why: string })) => {
+      const why = 'routes' in found
         ? 'a more specific route leads a part of its addresses elsewhere: ' +
           found.routes.slice(0, 3).map(({ text }) => text).join(', ')
-        : found.why),
+        : found.why
+      return `network ${found.network} on ${found.node}: ${why}`
+    },
     remedy: found => 'routes' in found
       ? [
           step(`Find what adds it on ${found.node}, such as a VPN.`),

@@ -6,10 +6,10 @@
  */
 import { BEHIND_INTERVALS, FIRST_LINEAGE } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { problem } from '../problem-types/index.ts'
 import { mayRestartElsewhere } from '../../shared/fence.ts'
 import { isStandby } from '../../shared/vm.ts'
 import type { FenceSettings } from '../config.ts'
+import { problem } from '../problem-types/index.ts'
 import { type Promotion, promotionsFrom } from '../standbys/promotion.ts'
 import type { Host, PlacementView } from '../view.ts'
 

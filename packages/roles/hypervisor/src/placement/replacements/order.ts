@@ -4,8 +4,8 @@
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import {isSalvaged,
-  hasDamagedBackup, isSuspended, type ReplacementDraft, replacementRows, restoreStatus, restoreText, salvageLines,
+import {
+  hasDamagedBackup, isSalvaged,isSuspended, type ReplacementDraft, replacementRows, restoreStatus, restoreText, salvageLines,
   stallWatch
 } from '@hivemind/contracts'
 import { incomplete, type ResourceRow, steadyNow } from '@hivemind/role'

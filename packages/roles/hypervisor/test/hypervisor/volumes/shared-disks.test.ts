@@ -1,11 +1,12 @@
 /** Replicas join and leave a shared disk also when it is full, damaged or at another path. The disks are real. */
-import { problemCodeOf } from '../../../src/hypervisor/driver.ts'
+
 import { execFileSync } from 'node:child_process'
 import {
   mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import t, { type Test } from 'tap'
+import { problemCodeOf } from '../../../src/hypervisor/driver.ts'
 import { container } from '../../../src/hypervisor/drivers/container/driver.ts'
 import { explainingFullDisk } from '../../../src/hypervisor/drivers/container/mounts/full-disk.ts'
 import { mayBeMounted, mountOverlay, unmount } from '../../../src/hypervisor/drivers/container/mounts/root.ts'

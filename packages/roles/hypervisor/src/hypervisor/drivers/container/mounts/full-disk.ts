@@ -1,7 +1,8 @@
 /** Says that the disk of a container is full, and what helps. */
-import type { ProblemCode } from '@hivemind/contracts'
+
 import { existsSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { ProblemCode } from '@hivemind/contracts'
 import { isReplica, isServiceReplica, type Replica } from '../../../../shared/vm.ts'
 import { CodedError, type Process } from '../../../driver.ts'
 import type { Guest, GuestPlace } from '../../../own-driver.ts'
