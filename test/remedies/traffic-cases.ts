@@ -1,9 +1,11 @@
 /** The problems of the roles that bring clients to services. */
 
 import { NEW } from '../../packages/roles/certificates/src/certificate.ts'
-import { certificateProblems } from '../../packages/roles/certificates/src/problems.ts'
-import { serverProblems, notAnsweringProblem as silentNameServer } from '../../packages/roles/dns/src/problems.ts'
-import { addressProblems } from '../../packages/roles/floating-ip/src/problems.ts'
+import { certificateProblems } from '../../packages/roles/certificates/src/monitoring/problems.ts'
+import {
+  serverProblems, notAnsweringProblem as silentNameServer
+} from '../../packages/roles/dns/src/monitoring/problems.ts'
+import { addressProblems } from '../../packages/roles/floating-ip/src/monitoring/problems.ts'
 import { clusterProblems } from '../../packages/roles/nginx/src/clusters/monitoring.ts'
 import { TargetGuard } from '../../packages/roles/nginx/src/instances/target-guard.ts'
 import {

@@ -15,8 +15,9 @@ import {
 } from './certificate.ts'
 import { aliasRecords, sharedZones } from './challenges/delegation.ts'
 import type { Config } from './config.ts'
+import { AGREE } from './monitoring/problem-types.ts'
+import { problemOf } from './monitoring/problems.ts'
 import { readCertificateFile } from './pem.ts'
-import { AGREE, problemOf } from './problems.ts'
 import { type CertificatesContext, change, create, remove } from './store.ts'
 import type { View } from './view.ts'
 
@@ -31,7 +32,7 @@ function describe (one: Certificate, { config, view }: CertificatesContext) {
   const found = problemOf(one, view, config.agreed, Date.now())?.cause ?? problem
   return {
     name, names, state: stateOf(one, config.agreed, Date.now()), issuer, expires: expiresAt,
-    next: isOrdered ? nextAt : '', problem: source === 'acme' && !config.agreed ? AGREE : found,
+    next: isOrdered ? nextAt : '', problem: source === 'acme' && !config.agreed ? AGREE.text : found,
     source, automatic, issued: issuedAt, failures, fingerprint, ca: one.tags['ca'] ?? '',
     cnames: aliasRecords(one, sharedZones(view.nameServers))
   }
@@ -86,7 +87,7 @@ const writes: Asks = {
     async ({ certificate: text }, context) => {
       const found = find(text, context)
       if (found.source === 'imported') throw new Error(`${found.name} was imported; import the new one as well`)
-      if (!context.config.agreed) throw new Error(AGREE)
+      if (!context.config.agreed) throw new Error(AGREE.text)
       return describeWritten(await change(found, context, { nextAt: '', failures: 0, problem: '' }), context)
     },
     { needs: 'operator', dryRun: true, audit: ({ certificate }) => certificate }

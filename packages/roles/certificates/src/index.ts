@@ -11,7 +11,7 @@ import { asks, commands } from './commands.ts'
 import { config } from './config.ts'
 import { Holder } from './holder.ts'
 import { lossesOf } from './losses.ts'
-import { certificateMetrics, certificateProblems } from './problems.ts'
+import { certificateMetrics, certificateProblems } from './monitoring/problems.ts'
 import { selectView } from './view.ts'
 
 const holder = new Holder()
@@ -46,3 +46,5 @@ export const role = defineRole({
   commands,
   samples: [{ state: {} }]
 })
+
+export { problemTypes } from './monitoring/problem-types.ts'

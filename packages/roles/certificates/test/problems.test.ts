@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import t from 'tap'
 import { openHttp } from '../src/acme/authority.ts'
 import { type Certificate, NEW } from '../src/certificate.ts'
-import { certificateProblems } from '../src/problems.ts'
+import { certificateProblems } from '../src/monitoring/problems.ts'
 
 const NOW = Date.parse('2030-01-01T00:00:00Z')
 const at = (days: number): string => new Date(NOW + days * 86_400_000).toISOString()

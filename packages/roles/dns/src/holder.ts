@@ -5,9 +5,9 @@ import { programsAt } from '@hivemind/system/sockets'
 import type { Config } from './config.ts'
 import { requireListenAddress } from './config-check.ts'
 import type { Directory } from './directory.ts'
-import { queryMetrics } from './metrics.ts'
+import { queryMetrics } from './monitoring/metrics.ts'
+import { notAnsweringProblem, serverProblems } from './monitoring/problems.ts'
 import { NameServer } from './name-server.ts'
-import { notAnsweringProblem, serverProblems } from './problems.ts'
 import { probePort } from './serving/port-probes.ts'
 
 export class ServerHolder {

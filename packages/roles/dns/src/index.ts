@@ -63,3 +63,5 @@ export const role = defineRole({
 })
 
 export { compat } from './compat.ts'
+
+export { problemTypes } from './monitoring/problem-types.ts'

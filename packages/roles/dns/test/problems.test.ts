@@ -1,6 +1,6 @@
 /** The problems of a name server, as a table. */
 import t from 'tap'
-import { type ServerHealth, serverProblems } from '../src/problems.ts'
+import { type ServerHealth, serverProblems } from '../src/monitoring/problems.ts'
 
 const update = { server: '10.0.0.53', zone: 'example.com', state: 'behind', problem: null } as const
 

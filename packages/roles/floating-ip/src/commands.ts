@@ -6,7 +6,7 @@ import { ADDRESSES, mayBeElsewhere, parseAddress } from './address.ts'
 import { storedCheck } from './compat.ts'
 import type { Config } from './config.ts'
 import { LEASE_MS } from './decisions.ts'
-import { problemOf } from './problems.ts'
+import { problemOf } from './monitoring/problems.ts'
 import { type AddressView, type View, writeProblem } from './view.ts'
 
 

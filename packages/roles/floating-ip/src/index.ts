@@ -10,8 +10,8 @@ import { AddressKeeper } from './address-keeper.ts'
 import { addressAsks, commands } from './commands.ts'
 import { config } from './config.ts'
 import { isOnInterface } from './interfaces.ts'
-import { addressMetrics } from './metrics.ts'
-import { addressProblems } from './problems.ts'
+import { addressMetrics } from './monitoring/metrics.ts'
+import { addressProblems } from './monitoring/problems.ts'
 import { ReadinessReports } from './readiness-reports.ts'
 import { READINESS, selectView, writeProblem } from './view.ts'
 
@@ -57,3 +57,5 @@ export const role = defineRole({
   asks: addressAsks,
   commands
 })
+
+export { problemTypes } from './monitoring/problem-types.ts'

@@ -1,7 +1,7 @@
 /** The problems of addresses, as a table. */
 import t from 'tap'
 import { ADDRESSES } from '../src/address.ts'
-import { addressProblems } from '../src/problems.ts'
+import { addressProblems } from '../src/monitoring/problems.ts'
 import { READINESS, type Readiness, selectView } from '../src/view.ts'
 
 const IP = '203.0.113.10'

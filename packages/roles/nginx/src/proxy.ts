@@ -250,6 +250,7 @@ export class WebProxy {
           ...one,
           ...view.applications[one.route.id],
           local: view.ownServices,
+          isRelieved: view.isRelieved,
           exchange: this.clusters.exchangeOf(one.route),
           closed: this.guard.problemOf(one.route, view.targetRule)
         })),
@@ -262,23 +263,20 @@ export class WebProxy {
     // Questions to an nginx that hangs would take longer than the agent waits for this answer.
     if (this.#check.failure === '') await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
     const status = this.status(view)
-    // After its boot, a drained balancer reaches nothing for some seconds. It has no clients, so that is only a
-    // warning.
-    const harmless = view.isRelieved ? ['no-instance', 'connection-refused', 'not-listening', 'not-answering'] : []
-    const own = [...proxyProblems(status), ...await this.#programProblems(view)]
-      .map((one): Problem => harmless.includes(one.type) ? { ...one, severity: 'warning' } : one)
     return [
-      ...own, ...offerProblems(view.refusedOffers, hasLegacyManifest(view.targetRule)),
+      ...proxyProblems(status), ...await this.#programProblems(view),
+      ...offerProblems(view.refusedOffers, hasLegacyManifest(view.targetRule)),
       ...clusterProblems(status.routes, this.clusters.problem)
     ]
   }
 
-  async #programProblems ({ routes }: View): Promise<readonly Problem[]> {
+  async #programProblems ({ routes, isRelieved }: View): Promise<readonly Problem[]> {
     const outdated = this.#upkeep.problem === '' ? [] : [outdatedProblem(this.#upkeep.problem)]
     if (routes.length === 0) return outdated
     const { failure, problem: removedAddress } = this.#listeners
-    if (failure !== '' && await askGeneration() === null) return [notListeningProblem(failure)]
-    return this.#check.failure === '' || removedAddress !== '' ? outdated : [notAnsweringProblem(this.#check.failure)]
+    if (failure !== '' && await askGeneration() === null) return [notListeningProblem(failure, isRelieved)]
+    if (this.#check.failure === '' || removedAddress !== '') return outdated
+    return [notAnsweringProblem(this.#check.failure, isRelieved)]
   }
 
   async metrics ({ view }: ProxyContext): Promise<readonly Metric[]> {

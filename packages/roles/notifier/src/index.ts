@@ -32,3 +32,5 @@ export const notifierRole = (holder: NotifierHolder) => defineRole({
 })
 
 export const role = notifierRole(new NotifierHolder())
+
+export { problemTypes } from './problem-types.ts'

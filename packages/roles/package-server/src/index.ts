@@ -38,3 +38,5 @@ export const role = defineRole({
   asks: asksOf(holder),
   commands
 })
+
+export { problemTypes } from './problem-types.ts'

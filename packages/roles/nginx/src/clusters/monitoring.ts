@@ -1,6 +1,7 @@
 /** Problems and metrics of routes with other clusters. Pure. */
 import { counter, gauge, type Metric, type Problem } from '@hivemind/role'
 import type { Statistics } from '../control/statistics.ts'
+import { problem } from '../problem-types.ts'
 import type { Route } from '../routes/route.ts'
 import { CLUSTERS_SECRET } from './marks.ts'
 import type { Exchange } from './other-clusters.ts'
@@ -18,29 +19,17 @@ export const substitutesOf = ({ exchange }: Pick<Exchanging, 'exchange'>): strin
 
 /** @param secret - why the shared secret cannot be read; empty if it can */
 export const clusterProblems = (routes: readonly Exchanging[], secret: string): readonly Problem[] => [
-  ...secret === '' ? [] : [{
-    type: 'clusters-secret', object: `secret/${CLUSTERS_SECRET}`, severity: 'warning', cause: secret,
-    remedy: `Give it the same value in all clusters: hivemind secret set ${CLUSTERS_SECRET} --roles nginx`
-  } as const],
+  ...secret === '' ? [] : [problem('clusters-secret', `secret/${CLUSTERS_SECRET}`, secret)],
   ...routes.flatMap(one => [...unusable(one), ...overloaded(one)])
 ]
 
 function unusable ({ route: { name }, exchange }: Exchanging): readonly Problem[] {
-  const causes = exchange?.clusters.filter(({ state }) => state === 'unusable' || state === 'no instance')
-    .map(({ url, failure }) => `${url} cannot take its requests: ${failure || 'it has no instance'}`) ?? []
-  return causes.length === 0 ? [] : [{
-    type: 'cluster-unusable', object: `route/${name}`, severity: 'warning', cause: causes.join('; '),
-    remedy: 'See the problems of that cluster: hivemind status --all-contexts. It needs the same route with ' +
-      `--clusters, and the same secret ${CLUSTERS_SECRET}.`
-  }]
+  const clusters = exchange?.clusters.filter(({ state }) => state === 'unusable' || state === 'no instance') ?? []
+  return clusters.length === 0 ? [] : [problem('cluster-unusable', `route/${name}`, clusters)]
 }
 
 const overloaded = ({ route: { name }, instances, exchange }: Exchanging): readonly Problem[] =>
-  exchange?.isSending !== true || instances.length === 0 ? [] : [{
-    type: 'requests-sent-away', object: `route/${name}`, severity: 'info',
-    cause: 'its instances are overloaded or cannot be reached, so other clusters answer some of its requests',
-    remedy: 'Add instances if that lasts. For the numbers: hivemind route stats --on all'
-  }]
+  exchange?.isSending !== true || instances.length === 0 ? [] : [problem('requests-sent-away', `route/${name}`, {})]
 
 export function clusterMetrics (
   exchanges: ReadonlyMap<string, Exchange>,

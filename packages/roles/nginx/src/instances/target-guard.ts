@@ -2,10 +2,10 @@
  * Enforces the target rule (`routes/target-rule.ts`) on this node: withholds closed addresses from nginx, and reports
  * the routes that lead to them.
  */
-import { isStream } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
 import { supportsAdminTargets, TargetRuleMigration } from '../compat.ts'
+import { problem } from '../problem-types.ts'
 import type { Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import {
@@ -62,19 +62,14 @@ export class TargetGuard {
   }
 
   /** @returns undefined for a route that leads to no closed address, or only by the choice of an admin */
-  problemOf (route: Route, rule: TargetRule): Omit<Problem, 'object'> | undefined {
+  problemOf (route: Route, rule: TargetRule): Problem | undefined {
     const all = this.#closedOf(route, rule)
     const found = all.find(({ isServed }) => !isServed) ?? all[0]
     if (found === undefined) return undefined
     const { server: { text }, endpoint, why, isServed } = found
-    const option = route.to.includes(text) ? `--to ${route.to.join()}` : `--clusters ${route.clusters?.join()}`
-    const remedy = `If that is intended, an admin ${supportsAdminTargets(rule) ? '' : 'finishes the upgrade, and '}` +
-      `adds ${permitFor(endpoint)} to the setting "tcpPermitted" of the role nginx` +
-      (isStream(route) ? '.' : `, or names the target again: hivemind route change ${route.name} ${option}`)
-    const about = { remedy, adminOnly: true, followsSettings: true } as const
-    return isServed
-      ? { ...about, type: 'target-unconfirmed', severity: 'info', cause: `no admin has confirmed ${text}, and ${why}` }
-      : { ...about, type: 'target-refused', severity: 'critical', cause: `${text} is closed, since ${why}` }
+    const closed = { route, target: text, why, permit: permitFor(endpoint), isUpgrading: !supportsAdminTargets(rule) }
+    const type = isServed ? 'target-unconfirmed' : 'target-refused'
+    return problem(type, `route/${route.name}`, closed, { followsSettings: true })
   }
 
   #closedOf (route: Route, rule: TargetRule): readonly Closed[] {

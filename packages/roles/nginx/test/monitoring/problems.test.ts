@@ -5,7 +5,9 @@ import { FILES } from '../../src/files.ts'
 import { FloatingAddress } from '../../src/listeners/listeners.ts'
 import { proxyMetrics } from '../../src/metrics.ts'
 import { ErrorWindow } from '../../src/monitoring/route-monitor.ts'
-import { proxyProblems, type RouteStatus, routeProblem } from '../../src/problems.ts'
+import {
+  notAnsweringProblem, notListeningProblem, proxyProblems, type RouteStatus, routeProblem
+} from '../../src/problems.ts'
 import { instanceAt } from '../../src/routes/instance.ts'
 import { route } from '../nginx.ts'
 
@@ -84,6 +86,22 @@ t.test('the remedy for a failed connection names only what can explain it', asyn
     const found = routeProblem({ ...WELL, application: 'shop', instances: [instance(failure)], local })
     t.strictSame(hints.filter(hint => found?.remedy.includes(hint)), expected, failure)
   }
+})
+
+t.test('a balancer whose clients have gone to others only warns, unless requests fail', async t => {
+  const severities = (isRelieved: boolean) => [
+    notListeningProblem('its port is in use', isRelieved), notAnsweringProblem('it hangs', isRelieved),
+    ...[{ instances: [] }, { instances: [refused] }, errors(9, 9)]
+      .map(fault => routeProblem({ ...WELL, ...fault, isRelieved }))
+  ].map(found => found?.severity)
+  t.strictSame(severities(false), ['critical', 'critical', 'critical', 'critical', 'critical'])
+  t.strictSame(severities(true), ['warning', 'warning', 'warning', 'warning', 'critical'])
+})
+
+t.test('each command of a remedy is a step of its own', async t => {
+  const found = routeProblem({ ...WELL, ...errors(9, 9), application: 'shop' })
+  t.strictSame(found?.steps?.map(({ command }) => command),
+    [['hivemind', 'app', 'logs', 'shop'], ['hivemind', 'role', 'logs', 'nginx']])
 })
 
 t.test('a shortage on the balancer is not blamed on the instance or its node', async t => {

@@ -49,3 +49,5 @@ export const role = defineRole({
   asks: userAsks,
   commands: userCommands
 })
+
+export { problemTypes } from './problem-types.ts'

@@ -78,3 +78,5 @@ export const role = defineRole({
 
 /** For the catalogue: the resources that go unserved while no node holds this role. */
 export const monitoring = { serves: [{ kind: 'user', noun: 'user', list: 'user list' }] }
+
+export { problemTypes } from './problem-types.ts'

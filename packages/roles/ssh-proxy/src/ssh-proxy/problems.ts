@@ -1,6 +1,6 @@
 /** Why users cannot log in at this node. Pure. */
-import { HOST_KEY_SECRET } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
+import { problem } from './problem-types.ts'
 
 export interface ProxyHealth {
   readonly node: string
@@ -36,60 +36,12 @@ export function proxyProblems ({
   partlyClosed
 }: ProxyHealth): readonly Problem[] {
   const problems: Problem[] = []
-  if (isWaiting || failure !== '') {
-    problems.push({
-      type: 'users-not-applied', object: `node/${node}`, severity: 'critical',
-      cause: `the proxy on ${node} does not have the present users: ${failure || 'it waits for a quorum to confirm them'}`,
-      remedy: `See hivemind role logs ssh-proxy --on ${node}`
-    })
-  }
-  if (probe !== '') {
-    problems.push({
-      type: 'not-answering', object: 'role/ssh-proxy', severity: 'critical',
-      cause: `the proxy on ${node} cannot take logins: ${probe}`,
-      remedy: 'End a listener that hangs with kill -KILL, which keeps its sessions. If sshd cannot start, repair its ' +
-        `package, and have its files written again: hivemind role restart ssh-proxy --on ${node}`
-    })
-  }
-  if (hostKey !== '') {
-    problems.push({
-      type: 'host-key-unusable', object: `node/${node}`, severity: 'warning',
-      cause: `the proxy on ${node} keeps its host key, and does not use the secret ${HOST_KEY_SECRET}: ${hostKey}`,
-      remedy: `Set a private key without a passphrase: hivemind secret set ${HOST_KEY_SECRET} --file FILE --roles ssh-proxy`
-    })
-  }
-  if (guard !== '') {
-    problems.push({
-      type: 'targets-unchecked', object: `node/${node}`, severity: 'critical', adminOnly: true,
-      cause: `the proxy on ${node} keeps targets closed that have * as their host or a range, and all targets if ` +
-        `deny or forwardLogDays is set: ${guard}`,
-      remedy: 'Name single hosts and ports. Or use Linux 5.6 or later on x64 or arm64, and in a container add CAP_SYS_PTRACE.'
-    })
-  }
-  if (lacksTargets) {
-    problems.push({
-      type: 'no-targets', object: 'role/ssh-proxy', severity: 'critical', followsSettings: true,
-      cause: 'the proxies have users and no targets, so nobody can connect to anything',
-      remedy: 'Name some (hivemind role update ssh-proxy --set targets=HOST:PORT), or if role enable has reset them: ' +
-        'hivemind role update ssh-proxy --rollback'
-    })
-  }
-  if (partlyClosed.length > 0) {
-    problems.push({
-      type: 'targets-partly-closed', object: 'role/ssh-proxy', severity: 'info',
-      cause: 'users reach no loopback, link-local or metadata address, and no admin-only application, through ' +
-        partlyClosed.slice(0, 5).join(', '),
-      remedy: 'If they need such an address, name it in a target of its own, such as 127.0.0.1:5432.'
-    })
-  }
-  if (areAllFull) {
-    problems.push({
-      type: 'no-room', object: 'role/ssh-proxy', severity: 'warning',
-      cause: 'no proxy has room for new clients: each is full or drained',
-      remedy: isDraining
-        ? `Add a proxy (hivemind node add NODE --role ssh-proxy), or end the drain: hivemind node drain ${node} --undo`
-        : 'Add a proxy (hivemind node add NODE --role ssh-proxy), or raise the setting "capacity" or "bandwidth".'
-    })
-  }
+  if (isWaiting || failure !== '') problems.push(problem('users-not-applied', `node/${node}`, { node, why: failure }))
+  if (probe !== '') problems.push(problem('not-answering', 'role/ssh-proxy', { node, why: probe }))
+  if (hostKey !== '') problems.push(problem('host-key-unusable', `node/${node}`, { node, why: hostKey }))
+  if (guard !== '') problems.push(problem('targets-unchecked', `node/${node}`, { node, why: guard }))
+  if (lacksTargets) problems.push(problem('no-targets', 'role/ssh-proxy', {}))
+  if (partlyClosed.length > 0) problems.push(problem('targets-partly-closed', 'role/ssh-proxy', partlyClosed))
+  if (areAllFull) problems.push(problem('no-room', 'role/ssh-proxy', { node, isDraining }))
   return problems
 }

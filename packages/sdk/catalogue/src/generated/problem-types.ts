@@ -53,6 +53,11 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'hivemind-backup backup-damaged': {"about":["app","volume","vm","cluster"]},
   'hivemind-backup backup-unread': {"about":["app","volume","vm","cluster"]},
   // certificates
+  'certificates order-failed': {"about":["certificate"]},
+  'certificates expired': {"about":["certificate"]},
+  'certificates expires-soon': {"about":["certificate"],"impact":"aside"},
+  'certificates renewal-failed': {"about":["certificate"],"impact":"aside"},
+  'certificates invalid-certificate': {"about":["certificate"]},
   // hivemind-deployer
   'hivemind-deployer replicas-missing': {"about":["app"]},
   'hivemind-deployer dependent-fails': {"about":["app"]},
@@ -68,6 +73,9 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'hivemind-deployer guest-unconfirmed': {"about":["vm"],"impact":"aside","adminOnly":true},
   'hivemind-deployer app-write-refused': {"about":["app"]},
   // dns
+  'dns not-answering': {"about":["role"]},
+  'dns records-left-out': {"about":["zone"]},
+  'dns update-fails': {"about":["zone"]},
   // fleet
   'fleet provider-refuses': {"about":["pool"]},
   'fleet below-minimum': {"about":["pool"]},
@@ -87,14 +95,51 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'fleet budget-100': {"about":["budget"]},
   'fleet budget-exhausted': {"about":["budget"]},
   // floating-ip
+  'floating-ip no-node': {"about":["address"]},
+  'floating-ip not-ready': {"about":["address"]},
+  'floating-ip provider-refuses': {"about":["address"]},
+  'floating-ip invalid-address': {"about":["address"]},
   // host
   'host check-fails': {"about":["service"]},
   'host loopback-only': {"about":["service"]},
   // hypervisor
   // placement
   // nginx
+  'nginx no-instance': {"about":["route"]},
+  'nginx connection-refused': {"about":["route"]},
+  'nginx server-errors': {"about":["route"]},
+  'nginx instance-ejected': {"about":["route"]},
+  'nginx test-fails': {"about":["route"]},
+  'nginx route-refused': {"about":["route"]},
+  'nginx target-refused': {"about":["route","service"],"adminOnly":true},
+  'nginx target-unconfirmed': {"about":["route"],"adminOnly":true},
+  'nginx cluster-unusable': {"about":["route"]},
+  'nginx requests-sent-away': {"about":["route"]},
+  'nginx not-listening': {"about":["role"]},
+  'nginx not-answering': {"about":["role"]},
+  'nginx nginx-outdated': {"about":["role"],"impact":"aside"},
+  'nginx https-fails': {"about":["role"]},
+  'nginx address-removed': {"about":["role"]},
+  'nginx bucket-keys': {"about":["role"]},
+  'nginx auth-secret': {"about":["secret"]},
+  'nginx clusters-secret': {"about":["secret"]},
+  'nginx false-report': {"about":["node"],"adminOnly":true},
+  'nginx shadow-idle': {"about":["shadow"]},
   // hivemind-notifier
+  'hivemind-notifier no-channel': {"about":["role"]},
+  'hivemind-notifier not-sent': {"about":["channel"]},
+  'hivemind-notifier recipient-refused': {"about":["channel"]},
   // package-server
+  'package-server package-missing': {"about":["package"]},
   // ssh-proxy
+  'ssh-proxy users-not-applied': {"about":["node"]},
+  'ssh-proxy not-answering': {"about":["role"]},
+  'ssh-proxy host-key-unusable': {"about":["node"]},
+  'ssh-proxy targets-unchecked': {"about":["node"],"adminOnly":true},
+  'ssh-proxy no-targets': {"about":["role"]},
+  'ssh-proxy targets-partly-closed': {"about":["role"]},
+  'ssh-proxy no-room': {"about":["role"]},
   // accounts
+  'accounts usage-unknown': {"about":["node"]},
+  'accounts false-report': {"about":["node"],"adminOnly":true},
 }

@@ -1,6 +1,6 @@
 /** Queries and responses of this node as metrics. Pure. */
 import { counter, type Metric } from '@hivemind/role'
-import type { Counters } from './queries/counters.ts'
+import type { Counters } from '../queries/counters.ts'
 
 export const queryMetrics = ({ queries, rcodes }: Pick<Counters, 'queries' | 'rcodes'>): readonly Metric[] => [
   counter('queries', 'Queries that this node has received.', queries),

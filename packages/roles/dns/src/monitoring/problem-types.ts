@@ -1,0 +1,36 @@
+/** The types of problems that the role reports. Pure. */
+import { defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
+
+export const problemTypes = {
+  'not-answering': defineProblem({
+    about: ['role'], severity: 'critical',
+    meaning: 'The name server cannot start, or [does not answer](../how-to/dns.md#what-can-go-wrong) on its port.',
+    advice: "Stop the program that has the port, or check the node's firewall and addresses.",
+    cause: (why: string) => why,
+    remedy: () => [
+      step('On that node, see who has the port (', ['ss', '-lntup'], ')'),
+      step('and what filters it (', ['nft', 'list', 'ruleset'], ').'),
+      step('For the setting "listen": ', hivemind`role show dns`)
+    ]
+  }),
+
+  'records-left-out': defineProblem({
+    about: ['zone'], severity: 'warning',
+    meaning: 'Some records are invalid, or conflict.',
+    advice: 'Correct those that `dns check` lists.',
+    cause: ({ first, more }: { first: string, more: number }) => more === 0 ? first : `${first}; and ${more} more`,
+    remedy: () => [step('Correct or remove them. To list all: ', hivemind`dns check`)]
+  }),
+
+  'update-fails': defineProblem({
+    about: ['zone'], severity: 'critical',
+    meaning: 'Another name server has old records, because updates fail.',
+    advice: 'Check that server and its key.',
+    cause: ({ server, why }: { server: string, why: string }) =>
+      `${server} has old records, because updates fail: ${why}`,
+    remedy: () =>
+      [step('Check that the server runs, and that it permits updates with the key in the setting "driver".')]
+  })
+}
+
+export const problem = problemFactory(problemTypes)

@@ -1,0 +1,23 @@
+/**
+ * The problems of the role: a silent port, records that are left out, and updates that another server refuses. Pure.
+ */
+import type { Problem } from '@hivemind/role'
+import type { DynamicUpdateStatus } from '../dynamic-update/client.ts'
+import { problem } from './problem-types.ts'
+
+export interface ServerHealth {
+  readonly zone: string
+  /** Why records are left out. */
+  readonly leftOut: readonly string[]
+  readonly update: Pick<DynamicUpdateStatus, 'server' | 'zone' | 'state' | 'problem'> | null
+}
+
+export function serverProblems ({ zone, leftOut: [first, ...others], update }: ServerHealth): readonly Problem[] {
+  const problems: Problem[] = []
+  if (first !== undefined) problems.push(problem('records-left-out', `zone/${zone}`, { first, more: others.length }))
+  if (update?.state === 'behind' && update.problem !== null)
+    problems.push(problem('update-fails', `zone/${update.zone}`, { server: update.server, why: update.problem }))
+  return problems
+}
+
+export const notAnsweringProblem = (why: string): Problem => problem('not-answering', 'role/dns', why)

@@ -1,0 +1,99 @@
+/** The causes and remedies of those problems of a route that have many variants. Pure. */
+import { isStream, isUdp } from '@hivemind/contracts'
+import { hivemind, type Step, step } from '@hivemind/role'
+import { admitsByName } from '../routes/groups.ts'
+import { endpointOf, type Instance } from '../routes/instance.ts'
+import type { Route } from '../routes/route.ts'
+import { isRefusal, pathAdvice, shortageOf } from './connect-advice.ts'
+
+export interface Vacancy {
+  readonly route: Route
+  readonly application?: string | undefined
+  /** Why instances have not passed the route's test; empty if all have. */
+  readonly untested: string
+  /** The clusters that get its requests; empty for none. */
+  readonly substitutes: string
+  readonly isHeld: boolean
+  readonly doMostFail: boolean
+}
+
+export function noInstanceCause ({ route, untested, substitutes, isHeld }: Vacancy): string {
+  const { host, targets: [target], to, groups } = route
+  const over = isUdp({ host }) ? ' over UDP' : ''
+  const where = isStream({ host }) ? ', at an address that this node may use' : ''
+  const grouped = groups === undefined ? '' : ', and is in a group with a weight'
+  const why = target?.type === 'service'
+    ? `no reachable node has a service ${target.service}${over} that passes its check${where}${grouped}`
+    : `no address is known for ${to.join(', ')}`
+  const effect = isHeld ? 'holds its requests while its service restarts or moves'
+    : isUdp({ host }) ? 'drops datagrams' : isStream({ host }) ? 'closes connections'
+    : substitutes === '' ? 'answers 503' : `sends its requests to ${substitutes}`
+  return `the route has no instance, and ${effect}: ${untested || why}`
+}
+
+export function noInstanceRemedy ({ route, untested, application }: Vacancy): readonly Step[] {
+  const show = hivemind`route show ${route.name}`
+  const reach = step('A balancer reaches guests only if it has the role hypervisor too. See: ', show)
+  if (application !== undefined)
+    return [step('See whether its replicas run (', hivemind`app show ${application}`, ').'), reach]
+  if (admitsByName(route)) return [reach]
+  return route.targets[0]?.type === 'service' && untested === '' && route.groups === undefined
+    ? [step('Start the application, and register it. For the checks of all nodes: ', hivemind`service list --on all`)]
+    : [step('See ', show)]
+}
+
+export interface FailedConnection {
+  /** The first instance that fails. */
+  readonly instance: Instance & { readonly failure: string }
+  /** How many others fail. */
+  readonly more: number
+  readonly isAll: boolean
+  readonly doMostFail: boolean
+  /** Whether the instance is on the node of the balancer. */
+  readonly isLocal: boolean
+  readonly isReplica: boolean
+}
+
+export const othersText = (count: number, singular: string, plural: string): string =>
+  count === 0 ? '' : `; ${count} more ${count === 1 ? `instance ${singular}` : `instances ${plural}`} too`
+
+export function connectionCause ({ instance, more, isAll, doMostFail }: FailedConnection): string {
+  const { id, node, failure } = instance
+  const shortage = shortageOf(failure)
+  const what = shortage !== undefined ? `the balancer lacks ${shortage.lacks}: ${failure}`
+    : isRefusal(failure) ? 'refuses connections; it may listen on 127.0.0.1 only' : `takes no connections: ${failure}`
+  const effect = !isAll && doMostFail ? '; most requests fail' : ''
+  return `instance ${id} on ${node} passes its check, but ${what}${othersText(more, 'fails', 'fail')}${effect}`
+}
+
+export function connectionRemedy ({ instance, isLocal, isReplica }: FailedConnection): readonly Step[] {
+  const { node, address, port, failure } = instance
+  const shortage = shortageOf(failure)
+  if (shortage !== undefined) return [shortage.advice]
+  if (!isRefusal(failure)) return pathAdvice({ failure, host: endpointOf(instance).host, node, isLocal, isReplica })
+  return [
+    step(`Make the application listen on ${address} or on all addresses, and open port ${port} for the nodes with ` +
+      'the role nginx.')
+  ]
+}
+
+export interface ClosedTarget {
+  readonly route: Route
+  /** As the route names it. */
+  readonly target: string
+  readonly why: string
+  /** The entry of the setting `tcpPermitted` that would open it. */
+  readonly permit: string
+  readonly isUpgrading: boolean
+}
+
+export function closedTargetRemedy ({ route, target, permit, isUpgrading }: ClosedTarget): readonly Step[] {
+  const { name, to, clusters = [] } = route
+  const permitting = `If that is intended, an admin ${isUpgrading ? 'finishes the upgrade, and ' : ''}` +
+    `adds ${permit} to the setting "tcpPermitted" of the role nginx`
+  if (isStream(route)) return [step(`${permitting}.`)]
+  const change = to.includes(target)
+    ? hivemind`route change ${name} --to ${to.join()}`
+    : hivemind`route change ${name} --clusters ${clusters.join()}`
+  return [step(`${permitting}, or names the target again: `, change)]
+}

@@ -1,0 +1,256 @@
+/** The types of problems that the role reports. Pure. */
+import { APPLICATION_USERS_PREFIX, isStream, permissionAdvice } from '@hivemind/contracts'
+import { defineProblem, hivemind, problemFactory, type Severity, type Step, step } from '@hivemind/role'
+import { CLUSTERS_SECRET } from './clusters/marks.ts'
+import { HANG_ADVICE } from './monitoring/connect-advice.ts'
+import {
+  type ClosedTarget, closedTargetRemedy, connectionCause, connectionRemedy, type FailedConnection, noInstanceCause,
+  noInstanceRemedy, othersText, type Vacancy
+} from './monitoring/route-explanations.ts'
+import { permitFor } from './routes/target-rule.ts'
+import type { Offer } from './selection/offers.ts'
+
+/** After its boot, a drained balancer reaches nothing for some seconds. Others have its clients then. */
+interface Relief { readonly isRelieved?: boolean | undefined }
+
+/** `status` is that of the last error. */
+interface Failures { readonly application: string | undefined, readonly status: number }
+
+const LOOP_DETECTED = 508
+const NGINX_OUTPUT = step('For the output of nginx: ', hivemind`role logs nginx`)
+
+const criticalIf = (condition: boolean): Severity => condition ? 'critical' : 'warning'
+
+const UNLESS_RELIEVED = {
+  rule: 'critical, or warning on a drained node',
+  of: ({ isRelieved }: Relief) => criticalIf(!isRelieved)
+}
+
+const logAdvice = (application: string | undefined, after: string): Step => application === undefined
+  ? step(`See the log of the application${after}`)
+  : step('See the log of the application (', hivemind`app logs ${application}`, `)${after}`)
+
+export const problemTypes = {
+  'no-instance': defineProblem({
+    about: ['route'],
+    severity: {
+      rule: 'critical, or warning on a drained node, while another cluster takes the requests, or while they are ' +
+        'held and most clients wait',
+      of: ({ isRelieved, substitutes, isHeld, doMostFail }) =>
+        criticalIf(!isRelieved && substitutes === '' && (!isHeld || doMostFail))
+    },
+    meaning: 'No instance can take the requests.',
+    advice: 'Start the application, or repair its check.',
+    cause: (vacancy: Vacancy & Relief) => noInstanceCause(vacancy),
+    remedy: noInstanceRemedy
+  }),
+
+  'connection-refused': defineProblem({
+    about: ['route'],
+    severity: {
+      rule: 'critical if all instances or most requests fail; otherwise, or on a drained node, warning',
+      // The instances that can be reached may be cut off from their database by the same fault.
+      of: ({ isRelieved, isAll, doMostFail }) => criticalIf(!isRelieved && (isAll || doMostFail))
+    },
+    meaning: 'An instance passes its check, but the balancer cannot connect.',
+    advice: "If it refuses, let it listen on the node's address, and open the port. Otherwise the problem names " +
+      'what the balancer lacks, or the part of the network to check.',
+    cause: (connection: FailedConnection & Relief) => connectionCause(connection),
+    remedy: connectionRemedy
+  }),
+
+  'server-errors': defineProblem({
+    about: ['route'],
+    severity: {
+      rule: 'critical from half of the requests, or while all fail; otherwise warning',
+      of: ({ extent }) => criticalIf(extent !== 'some')
+    },
+    meaning: 'At least three requests fail, and at least a tenth of all, unless a single burst of failures is over. ' +
+      'Or nine of ten clients give up: at least three after four seconds, or at least 15 after about one ' +
+      'second, since a few also leave a page that is only slow. Those who give up also count towards the ' +
+      'half.',
+    advice: 'Read the logs of the application and of nginx.',
+    cause: ({ extent, status }: Failures & { extent: 'some' | 'most' | 'unanswered' }) => extent === 'unanswered'
+      ? 'its instances do not answer, and clients give up waiting'
+      : `${extent === 'most' ? 'most' : 'more than a tenth of the'} requests fail, the last one with status ${status}`,
+    remedy ({ extent, status, application }) {
+      if (extent === 'unanswered') return [logAdvice(application, '.'), HANG_ADVICE]
+      if (status !== LOOP_DETECTED)
+        return [logAdvice(application, ','), step('and that of nginx: ', hivemind`role logs nginx`)]
+      return [
+        step('The route leads back into a balancer that the request has passed. Give it the application as its target.')
+      ]
+    }
+  }),
+
+  'instance-ejected': defineProblem({
+    about: ['route'], severity: 'warning',
+    meaning: 'An instance fails far more than the others.',
+    advice: 'Read its log.',
+    cause: ({ id, node, status, more }: Failures & { id: string, node: string, more: number }) =>
+      `instance ${id} on ${node} is ejected: it fails far more than the others, last with status ` +
+      `${status}${othersText(more, 'is ejected', 'are ejected')}`,
+    remedy: ({ application, node }) =>
+      [logAdvice(application, ` on ${node}. It gets requests again when it answers a probe.`)]
+  }),
+
+  'test-fails': defineProblem({
+    about: ['route'], severity: 'warning',
+    meaning: "An instance fails the route's test.",
+    advice: 'Read `route show`.',
+    cause: ({ why }: { name: string, why: string }) => why,
+    remedy: ({ name }) => [step('See ', hivemind`route show ${name}`)]
+  }),
+
+  'route-refused': defineProblem({
+    about: ['route'], severity: 'critical', followsSettings: true,
+    meaning: 'The route is invalid, or cannot have its port.',
+    advice: 'Correct or remove it.',
+    cause: ({ reason }: { name: string, match: string, reason: string }) => `the route is left out: ${reason}`,
+    remedy: ({ name, match }) => isStream({ host: match })
+      ? [step('Remove the cause, or the route, and add one on another port: ', hivemind`route remove ${name}`)]
+      : [step('Remove it, or correct it: ', hivemind`route change ${name} OPTIONS`)]
+  }),
+
+  'target-refused': defineProblem({
+    about: ['route', 'service'], adminOnly: true,
+    severity: { rule: 'critical for a route, otherwise warning', of: closed => criticalIf('route' in closed) },
+    meaning: 'A target is at a closed address, such as loopback.',
+    advice: 'An admin names the target again, or adds it to `tcpPermitted`.',
+    cause: (closed: ClosedTarget | { offer: Offer, isUpgrading: boolean }) => 'route' in closed
+      ? `${closed.target} is closed, since ${closed.why}`
+      : `the instance on ${closed.offer.node} gets no requests${closed.isUpgrading ? ' after upgrade finish' : ''}, ` +
+        `since ${closed.offer.refusal}`,
+    remedy: closed => 'route' in closed
+      ? closedTargetRemedy(closed)
+      : [step(`Register it at an address of its node. Otherwise ${permissionAdvice(permitFor(closed.offer))}.`)]
+  }),
+
+  'target-unconfirmed': defineProblem({
+    about: ['route'], severity: 'info', adminOnly: true,
+    meaning: 'A route leads to a closed address, and no admin has confirmed it.',
+    advice: 'An admin names the target again, or adds it to `tcpPermitted`.',
+    cause: ({ target, why }: ClosedTarget) => `no admin has confirmed ${target}, and ${why}`,
+    remedy: closedTargetRemedy
+  }),
+
+  'cluster-unusable': defineProblem({
+    about: ['route'], severity: 'warning',
+    meaning: "Another cluster cannot take the route's requests.",
+    advice: 'See the problems of that cluster.',
+    cause: (clusters: ReadonlyArray<{ url: string, failure: string }>) => clusters
+      .map(({ url, failure }) => `${url} cannot take its requests: ${failure || 'it has no instance'}`).join('; '),
+    remedy: () => [
+      step('See the problems of that cluster: ', hivemind`status --all-contexts`, '.'),
+      step(`It needs the same route with --clusters, and the same secret ${CLUSTERS_SECRET}.`)
+    ]
+  }),
+
+  'requests-sent-away': defineProblem({
+    about: ['route'], severity: 'info',
+    meaning: 'Other clusters answer some requests.',
+    advice: 'Add instances if that lasts.',
+    cause: () => 'its instances are overloaded or cannot be reached, so other clusters answer some of its requests',
+    remedy: () => [step('Add instances if that lasts. For the numbers: ', hivemind`route stats --on all`)]
+  }),
+
+  'not-listening': defineProblem({
+    about: ['role'], severity: UNLESS_RELIEVED,
+    meaning: 'There are routes, and nginx cannot start because it cannot have its port or address.',
+    advice: 'Stop the program that has the port, or correct the settings.',
+    cause: ({ why }: Relief & { why: string }) => `the balancer serves no route, because nginx does not run: ${why}`,
+    remedy: () => [
+      step('Stop the program that has the port (', ['ss', '-ltnp'], ' shows it),'),
+      step('or correct the settings: ', hivemind`role show nginx`)
+    ]
+  }),
+
+  'not-answering': defineProblem({
+    about: ['role'], severity: UNLESS_RELIEVED,
+    meaning: 'There are routes, and nginx [does not answer](routes.md#how-a-balancer-checks-itself) on one of its ' +
+      'ports.',
+    advice: "Check the node's firewall and addresses, and read `role logs`.",
+    cause: ({ why }: Relief & { why: string }) => why,
+    remedy: () => [
+      step('On that node, see who has the port (', ['ss', '-ltnp'], ')'),
+      step('and what filters it (', ['nft', 'list', 'ruleset'], ').'),
+      NGINX_OUTPUT
+    ]
+  }),
+
+  'nginx-outdated': defineProblem({
+    about: ['role'], severity: 'warning', impact: 'aside',
+    meaning: 'The installed nginx does not work, so [the old one](routes.md#updates-of-nginx) still serves.',
+    advice: "Repair the node's packages before it reboots.",
+    cause: (why: string) => `the old nginx still serves: ${why}`,
+    remedy: () => [
+      step('Repair the packages of that node before it reboots (', ['apt-get', 'install', '--fix-broken'],
+        ', or --reinstall). The balancer tries again within a minute.'),
+      NGINX_OUTPUT
+    ]
+  }),
+
+  'https-fails': defineProblem({
+    about: ['role'], severity: 'critical',
+    meaning: 'nginx cannot serve HTTPS.',
+    advice: 'Check `httpsPort` and the certificates.',
+    cause: (why: string) => why,
+    remedy: () => [step('Check the setting "httpsPort", and the certificates: ', hivemind`certificate list`)]
+  }),
+
+  'address-removed': defineProblem({
+    about: ['role'], severity: 'critical',
+    meaning: 'The setting `address` names a floating address that was removed.',
+    advice: 'Add it again, or set another.',
+    cause: (why: string) => why,
+    remedy: () => [step('Add it again, or set another: ', hivemind`role update nginx --set address=IP`)]
+  }),
+
+  'bucket-keys': defineProblem({
+    about: ['role'], severity: 'critical',
+    meaning: 'The keys for private buckets cannot be used.',
+    advice: 'Set the [secret `bucket-keys`](routes.md#private-buckets).',
+    cause: (why: string) => why,
+    remedy: () => [step('Correct the keys: ', hivemind`secret set bucket-keys --add-roles nginx`)]
+  }),
+
+  'auth-secret': defineProblem({
+    about: ['secret'], severity: 'critical',
+    meaning: 'The users of a route with `--auth` cannot be read.',
+    advice: 'Set that secret.',
+    cause: ({ why }: { name: string, why: string }) => why,
+    remedy: ({ name }) => [
+      name.startsWith(APPLICATION_USERS_PREFIX)
+        ? step('Apply the Compose file with these users again, or name others: ',
+          hivemind`route change ROUTE --auth SECRET`)
+        : step('Set the users: ', hivemind`secret set ${name} --roles nginx --file FILE`)
+    ]
+  }),
+
+  'clusters-secret': defineProblem({
+    about: ['secret'], severity: 'warning',
+    meaning: 'The secret that clusters share cannot be read.',
+    advice: 'Give it the same value in all clusters.',
+    cause: (why: string) => why,
+    remedy: () =>
+      [step('Give it the same value in all clusters: ', hivemind`secret set ${CLUSTERS_SECRET} --roles nginx`)]
+  }),
+
+  'false-report': defineProblem({
+    about: ['node'], severity: 'warning', adminOnly: true,
+    meaning: 'A balancer reports more requests than any rate limit admits.',
+    advice: 'Examine the node, which may have been broken into.',
+    cause: (node: string) => `node ${node} reports more requests of a client than any rate limit admits`,
+    remedy: node => [step('It may have been broken into. Examine it, or remove it: ', hivemind`node remove ${node}`)]
+  }),
+
+  'shadow-idle': defineProblem({
+    about: ['shadow'], severity: 'info',
+    meaning: 'A shadow sends no copies.',
+    advice: 'Remove the cause, or stop the shadow.',
+    cause: ({ why }: { name: string, why: string }) => `no copies are sent: ${why}`,
+    remedy: ({ name }) => [step('Repair that, or end the shadow: ', hivemind`shadow stop ${name}`)]
+  })
+}
+
+export const problem = problemFactory(problemTypes)

@@ -1,0 +1,14 @@
+/** The types of problems that the role reports. Pure. */
+import { defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
+
+export const problemTypes = {
+  'package-missing': defineProblem({
+    about: ['package'], severity: 'warning',
+    meaning: 'No reachable node serves the package for new machines.',
+    advice: 'Start the node that has it, or add it again.',
+    cause: () => 'no reachable node serves the package that was added, so new machines cannot install it',
+    remedy: () => [step('Start the node that has it, or add it again: ', hivemind`package add FILE`)]
+  })
+}
+
+export const problem = problemFactory(problemTypes)

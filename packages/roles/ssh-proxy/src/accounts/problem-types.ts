@@ -1,0 +1,26 @@
+/** The types of problems that the role reports. Pure. */
+import { defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
+
+export const problemTypes = {
+  'usage-unknown': defineProblem({
+    about: ['node'], severity: 'warning',
+    meaning: 'A proxy reports no usage, so users can exceed their quotas there.',
+    advice: 'Start it, or read `role logs`.',
+    cause: (node: string) => `node ${node} does not report what users move, so they can exceed their quotas there`,
+    remedy: node => [step('Start it, or see ', hivemind`role logs ssh-proxy --on ${node}`)]
+  }),
+
+  'false-report': defineProblem({
+    about: ['node'], severity: 'warning', adminOnly: true,
+    meaning: 'A proxy reports more traffic than it can carry.',
+    advice: 'Raise `megabitsMax`, or examine the node.',
+    cause: ({ node, megabits }: { node: string, megabits: number }) =>
+      `node ${node} reports more traffic than ${megabits} megabits a second can carry; its report does not count yet`,
+    remedy: ({ node }) => [
+      step('If it is that fast, raise the setting "megabitsMax" of the role accounts.'),
+      step('Otherwise it may have been broken into. Examine it, or remove it: ', hivemind`node remove ${node}`)
+    ]
+  })
+}
+
+export const problem = problemFactory(problemTypes)

@@ -1,0 +1,89 @@
+/** The types of problems that the role reports. Pure. */
+import { HOST_KEY_SECRET } from '@hivemind/contracts'
+import { defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
+
+interface Failure { readonly node: string, readonly why: string }
+
+export const problemTypes = {
+  'users-not-applied': defineProblem({
+    about: ['node'], severity: 'critical',
+    meaning: 'A proxy does not have the present users.',
+    advice: 'Read `role logs`.',
+    cause: ({ node, why }: Failure) =>
+      `the proxy on ${node} does not have the present users: ${why || 'it waits for a quorum to confirm them'}`,
+    remedy: ({ node }) => [step('See ', hivemind`role logs ssh-proxy --on ${node}`)]
+  }),
+
+  'not-answering': defineProblem({
+    about: ['role'], severity: 'critical',
+    meaning: "A proxy's listener does not answer, or its sshd cannot start.",
+    advice: 'Kill the listener, or repair sshd and run `role restart`.',
+    cause: ({ node, why }: Failure) => `the proxy on ${node} cannot take logins: ${why}`,
+    remedy: ({ node }) => [
+      step('End a listener that hangs with kill -KILL, which keeps its sessions.'),
+      step('If sshd cannot start, repair its package, and have its files written again: ',
+        hivemind`role restart ssh-proxy --on ${node}`)
+    ]
+  }),
+
+  'host-key-unusable': defineProblem({
+    about: ['node'], severity: 'warning',
+    meaning: 'The secret with the host key cannot be used.',
+    advice: 'Set a private key without a passphrase.',
+    cause: ({ node, why }: Failure) =>
+      `the proxy on ${node} keeps its host key, and does not use the secret ${HOST_KEY_SECRET}: ${why}`,
+    remedy: () => [
+      step('Set a private key without a passphrase: ',
+        hivemind`secret set ${HOST_KEY_SECRET} --file FILE --roles ssh-proxy`)
+    ]
+  }),
+
+  'targets-unchecked': defineProblem({
+    about: ['node'], severity: 'critical', adminOnly: true,
+    meaning: 'The proxy cannot check targets with patterns, so it keeps them closed.',
+    advice: 'Name single targets, or use Linux 5.6 or later.',
+    cause: ({ node, why }: Failure) =>
+      `the proxy on ${node} keeps targets closed that have * as their host or a range, and all targets if ` +
+      `deny or forwardLogDays is set: ${why}`,
+    remedy: () => [
+      step('Name single hosts and ports.'),
+      step('Or use Linux 5.6 or later on x64 or arm64, and in a container add CAP_SYS_PTRACE.')
+    ]
+  }),
+
+  'no-targets': defineProblem({
+    about: ['role'], severity: 'critical', followsSettings: true,
+    meaning: 'There are users, but no targets.',
+    advice: 'Set `targets`.',
+    cause: () => 'the proxies have users and no targets, so nobody can connect to anything',
+    remedy: () => [
+      step('Name some (', hivemind`role update ssh-proxy --set targets=HOST:PORT`, '),'),
+      step('or if role enable has reset them: ', hivemind`role update ssh-proxy --rollback`)
+    ]
+  }),
+
+  'targets-partly-closed': defineProblem({
+    about: ['role'], severity: 'info',
+    meaning: 'A range of targets includes closed addresses.',
+    advice: 'If users need one, name it as a target of its own.',
+    cause: (targets: readonly string[]) =>
+      'users reach no loopback, link-local or metadata address, and no admin-only application, through ' +
+      targets.slice(0, 5).join(', '),
+    remedy: () => [step('If they need such an address, name it in a target of its own, such as 127.0.0.1:5432.')]
+  }),
+
+  'no-room': defineProblem({
+    about: ['role'], severity: 'warning',
+    meaning: 'Every proxy is full or drained.',
+    advice: 'Add a proxy, end the drain, or raise `capacity` or `bandwidth`.',
+    cause: (_: { node: string, isDraining: boolean }) => 'no proxy has room for new clients: each is full or drained',
+    remedy: ({ node, isDraining }) => [
+      step('Add a proxy (', hivemind`node add NODE --role ssh-proxy`, '),'),
+      isDraining
+        ? step('or end the drain: ', hivemind`node drain ${node} --undo`)
+        : step('or raise the setting "capacity" or "bandwidth".')
+    ]
+  })
+}
+
+export const problem = problemFactory(problemTypes)
