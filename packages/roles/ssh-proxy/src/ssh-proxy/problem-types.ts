@@ -75,10 +75,16 @@ export const problemTypes = {
   'no-room': defineProblem({
     about: ['role'], severity: 'warning',
     meaning: 'Every proxy is full or drained.',
-    advice: 'Add a proxy, end the drain, or raise `capacity` or `bandwidth`.',
-    cause: (_: { node: string, isDraining: boolean }) => 'no proxy has room for new clients: each is full or drained',
-    remedy: ({ node, isDraining }) => [
-      step('Add a proxy (', hivemind`node add NODE --role ssh-proxy`, '),'),
+    advice: 'Add a proxy or let their pool grow, end the drain, or raise `capacity` or `bandwidth`.',
+    cause: (_: { node: string, isDraining: boolean, pool: string | undefined }) =>
+      'no proxy has room for new clients: each is full or drained',
+    remedy: ({ node, isDraining, pool }) => [
+      ...pool === undefined
+        ? [step('Add a proxy (', hivemind`node add NODE --role ssh-proxy`, '),')]
+        : [
+            step(`See whether the pool ${pool} grows (`, hivemind`scale status`, ').'),
+            step('If it is at its maximum, raise that (', hivemind`pool change ${pool} --maximum NUMBER`, '),')
+          ],
       isDraining
         ? step('or end the drain: ', hivemind`node drain ${node} --undo`)
         : step('or raise the setting "capacity" or "bandwidth".')

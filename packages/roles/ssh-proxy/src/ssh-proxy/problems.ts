@@ -16,6 +16,8 @@ export interface ProxyHealth {
   readonly guard: string
   /** Whether no proxy of the cluster has room for a new client. */
   readonly areAllFull: boolean
+  /** The pool that should add a proxy then. */
+  readonly pool?: string | undefined
   readonly isDraining?: boolean
   /** Whether there are users, and the settings have no target for anybody. */
   readonly lacksTargets: boolean
@@ -31,6 +33,7 @@ export function proxyProblems ({
   hostKey,
   guard,
   areAllFull,
+  pool,
   isDraining = false,
   lacksTargets,
   partlyClosed
@@ -42,6 +45,9 @@ export function proxyProblems ({
   if (guard !== '') problems.push(problem('targets-unchecked', `node/${node}`, { node, why: guard }))
   if (lacksTargets) problems.push(problem('no-targets', 'role/ssh-proxy', {}))
   if (partlyClosed.length > 0) problems.push(problem('targets-partly-closed', 'role/ssh-proxy', partlyClosed))
-  if (areAllFull) problems.push(problem('no-room', 'role/ssh-proxy', { node, isDraining }))
+  if (areAllFull) {
+    const dependsOn = pool === undefined ? undefined : [`pool/${pool}`, `budget/${pool}`, 'budget/*']
+    problems.push(problem('no-room', 'role/ssh-proxy', { node, isDraining, pool }, { dependsOn }))
+  }
   return problems
 }

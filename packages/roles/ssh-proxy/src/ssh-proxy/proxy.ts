@@ -132,9 +132,10 @@ export class SshProxy {
 
   problems ({ self, view, config }: ProxyContext): readonly Problem[] {
     const { load } = this.#statistics
+    const areAllFull = load !== null && view.candidates(load).length === 0
     return proxyProblems({
       node: self.name, isWaiting: !this.#isConfirmed && !config.admitUnconfirmed, failure: this.#facts.problem,
-      ...this.#sshd.problems, areAllFull: load !== null && view.candidates(load).length === 0,
+      ...this.#sshd.problems, areAllFull, pool: areAllFull ? view.proxyPool() : undefined,
       probe: this.#check.failure, lacksTargets: view.users.length > 0 && allTargets(config).length === 0,
       partlyClosed: partlyClosed(allTargets(config), view.adminNetworks), isDraining: view.isDraining
     })

@@ -39,6 +39,8 @@ export interface View {
   readonly degraded: boolean
   /** The nodes with room for new clients. It is a function for the same reason as `nodes`. */
   readonly candidates: (own: Load) => readonly Candidate[]
+  /** The pool that adds proxies, if any proxy is a machine of one. */
+  readonly proxyPool: () => string | undefined
   readonly isVoter: (node: string) => boolean
   readonly capabilities: () => readonly string[]
   /** The node is drained, or the role `fleet` deletes this machine or has not reached it. So it gets no new clients. */
@@ -114,6 +116,7 @@ class ViewTracker implements StateTracker<View> {
     this.#view = {
       ...fields, users, rows: this.#rows, nodes: () => this.#nodes(), capabilities: () => this.#capabilities,
       isVoter: node => this.#members.get(node)?.isVoter === true,
+      proxyPool: () => this.#proxyPool(),
       candidates: load => candidatesOf([...this.#members.values()], this.#loads, self.id, load)
     }
     return this.#view
@@ -121,6 +124,12 @@ class ViewTracker implements StateTracker<View> {
 
   #definition<Of extends Kind> (kind: Of, name: string | undefined): DefinitionOf<Of> | undefined {
     return readRows(kind, [...this.#others.values()].filter(row => row.name === name))[0]?.definition
+  }
+
+  #proxyPool (): string | undefined {
+    const proxies = new Set(this.#nodes().map(({ name }) => name))
+    return readRows(MACHINE_STATE, [...this.#others.values()].filter(({ name }) => proxies.has(name)))
+      .map(({ definition }) => definition.pool).sort().find(pool => pool !== '')
   }
 
   #nodes (): readonly NodeRow[] {

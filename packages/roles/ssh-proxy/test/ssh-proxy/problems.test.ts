@@ -38,3 +38,12 @@ t.test('the last proxy advises to end its drain', async t => {
   })
   t.match(problem?.remedy, /hivemind node drain a --undo$/)
 })
+
+t.test('full proxies of a pool point at its maximum, and not at adding a node', async t => {
+  const [problem] = proxyProblems({
+    node: 'a', isWaiting: false, failure: '', hostKey: '', guard: '', lacksTargets: false, partlyClosed: [],
+    probe: '', areAllFull: true, pool: 'px'
+  })
+  t.match(problem?.remedy, /^(?!.*node add).*hivemind pool change px --maximum NUMBER/)
+  t.strictSame(problem?.dependsOn, ['pool/px', 'budget/px', 'budget/*'])
+})
