@@ -11,13 +11,12 @@ export interface ServiceStatus {
 }
 
 export const serviceProblems = (services: readonly ServiceStatus[], node: string): readonly Problem[] =>
-  services.flatMap(({ service: { name, port, check }, health: { state, reason, since }, refusedAt }): Problem[] => {
+  services.flatMap(({ service: { name, port, check }, health, refusedAt }): Problem[] => {
+    const { state, reason, since, needsHeader = false } = health
     const object = `service/${name}` as const
     if (state === 'failing') {
       // What a script prints may contain a secret, and problems are sent by mail.
       const why = check?.type === 'script' ? reason.split(': ')[0] ?? '' : reason
-      // In this form, the reason quotes a header of the answer that hints at what the request lacks.
-      const needsHeader = check?.type === 'http' && /^HTTP \d+; /.test(reason)
       return [problem('check-fails', object, { name, node, why, needsHeader }, { since })]
     }
     return refusedAt === null ? [] : [problem('loopback-only', object, { name, node, address: refusedAt, port })]

@@ -4,7 +4,7 @@
  * Its name is a DNS label (RFC 1035 2.3.1), since DNS names are made from it.
  */
 import { ipFamily, NAMES, parseSelector, selects } from '@hivemind/role'
-import { parseProbeHeaders } from '@hivemind/system'
+import { type ProbeResult, parseProbeHeaders } from '@hivemind/system'
 import * as z from 'zod'
 
 /** The most services on one node. Their facts must fit into the limits of one topic. */
@@ -67,6 +67,8 @@ export interface Health {
   readonly against: number
   /** Result of the last check, one line. */
   readonly reason: string
+  /** Whether that result suggests that the check lacks a header. */
+  readonly needsHeader?: true
   /** When the present state began, in wall-clock milliseconds. */
   readonly since: number
 }
@@ -80,14 +82,14 @@ export const initialHealth = ({ check }: Service, now: number): Health => check 
  * in a row, so that one late answer does not remove a service from DNS.
  */
 export function nextHealth (
-  health: Health, result: { readonly ok: boolean, readonly reason: string }, { rise, fall }: Service, now: number
+  health: Health, { ok, ...last }: ProbeResult, { rise, fall }: Service, now: number
 ): Health {
-  const { reason } = result
-  const state = result.ok ? 'passing' : 'failing'
-  if (state === health.state) return { ...health, against: 0, reason }
+  const { since } = health
+  const state = ok ? 'passing' : 'failing'
+  if (state === health.state) return { state, against: 0, ...last, since }
   const against = health.against + 1
-  const enough = health.state === 'unknown' || against >= (result.ok ? rise : fall)
-  return enough ? { state, against: 0, reason, since: now } : { ...health, against, reason }
+  const enough = health.state === 'unknown' || against >= (ok ? rise : fall)
+  return enough ? { state, against: 0, ...last, since: now } : { state: health.state, against, ...last, since }
 }
 
 /** Input of the request `list`. */

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import t from 'tap'
 import { LoopbackCheck } from '../src/loopback-check.ts'
 import { serviceProblems } from '../src/problems.ts'
-import { type Health, service } from '../src/service.ts'
+import { type Health, initialHealth, nextHealth, service } from '../src/service.ts'
 
 const server = createServer(socket => socket.destroy()).listen(0, '127.0.0.1')
 await once(server, 'listening')
@@ -41,6 +41,14 @@ for (const [what, node, more, over, expected] of CASES) {
     )
   })
 }
+
+t.test('headers are advised only while the last result asks for one', async t => {
+  const shop = service.parse({ name: 'shop', port, check: { type: 'http', url: 'http://127.0.0.1/' } })
+  const remedyAt = (health: Health) => serviceProblems([{ service: shop, health, refusedAt: null }], 'a')[0]?.remedy
+  const refused = nextHealth(initialHealth(shop, 0), { ok: false, reason: 'HTTP 400', needsHeader: true }, shop, 1)
+  t.match(remedyAt(refused), /--check-header/)
+  t.match(remedyAt(nextHealth(refused, { ok: false, reason: 'HTTP 503' }, shop, 2)), /^Start it/)
+})
 
 t.test('a server that moves to 127.0.0.1 is found at the next look, and is left alone before', async t => {
   let connections = 0

@@ -19,8 +19,15 @@ export interface ProbeOptions {
   readonly accepts?: (status: number) => boolean
 }
 
-/** `reason` is one short line of ASCII. */
-export interface ProbeResult { readonly ok: boolean, readonly reason: string }
+export interface ProbeResult {
+  readonly ok: boolean
+  /** One short line of ASCII. */
+  readonly reason: string
+  /** The answer suggests that the application works, and that the request lacks a header. */
+  readonly needsHeader?: true
+}
+
+class MissingHeaderError extends Error {}
 
 const REASON_MAX = 160
 /** Output that a program wrote last may be read after its exit. */
@@ -88,6 +95,7 @@ export async function runProbe (
       : probe.type === 'tcp' ? connect(probe, dialing) : runScript(probe, ending)
     return { ok: true, reason: oneLine(await Promise.race([running, rejectWhenAborted(ending)])) }
   } catch (error) {
+    if (error instanceof MissingHeaderError) return { ok: false, reason: oneLine(error.message), needsHeader: true }
     return { ok: false, reason: timeout.aborted ? `no answer in ${timeoutMs} ms` : oneLine(messageOf(error as Error)) }
   }
 }
@@ -116,7 +124,8 @@ const request = (probe: HttpProbe, dialing: Dialing, accepts: (status: number) =
       response.destroy() // Only the status matters.
       const cause = likelyCause(statusCode, response.headers.location, headers.host)
       if (accepts(statusCode)) resolve(`HTTP ${statusCode}`)
-      else reject(new Error(`HTTP ${statusCode}${cause === '' ? '' : `; ${cause}`}`))
+      else if (cause === '') reject(new Error(`HTTP ${statusCode}`))
+      else reject(new MissingHeaderError(`HTTP ${statusCode}; ${cause}`))
     }).on('error', reject)
   })
 

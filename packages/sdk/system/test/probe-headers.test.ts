@@ -23,6 +23,7 @@ t.test('a probe sends its headers whole, and names the one that an application m
   }), 'http')
   t.match(await probe(), { ok: false, reason: /^HTTP 400; it may not accept "Host: 127\.0\.0\.1:\d+"$/ })
   t.match(await probe('HOST: shop.test'), { ok: false, reason: /^HTTP 301; .*"X-Forwarded-Proto: https"$/ })
+  t.equal((await probe()).needsHeader, true)
   t.same(await probe('Host:shop.test', 'Accept: a/b, c/d; q=1 '), { ok: true, reason: 'HTTP 200' })
 })
 
