@@ -8,6 +8,10 @@ export const cannotAskHolders = ({ code }: HivemindError): boolean => code === '
 /** An agent of 0.1.0 reports on its roles only to local callers, so its silence says nothing about a role. */
 export const answersOnlyLocally = ({ problem = '' }: RoleNode): boolean => problem.endsWith('on its own node')
 
+/** An agent of 0.1.4 says only in words that a holder is unreachable. */
+export const isUnreachableHolder = ({ isUnreachable, problem = '' }: RoleNode): boolean =>
+  isUnreachable ?? problem.endsWith(' is unreachable')
+
 /** An agent of 0.1.1 does not say which revision of a role it runs, so it is taken to run the expected one. */
 export const revisionOn = ({ here }: RoleNode, expected: number): number => here?.revision ?? expected
 

@@ -2,7 +2,7 @@
 import type { Client, Role, RoleNode } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
-import { answersOnlyLocally, cannotAskHolders, revisionOn } from '../compat.ts'
+import { answersOnlyLocally, cannotAskHolders, isUnreachableHolder, revisionOn } from '../compat.ts'
 import { type Context, pause, throwIfInterrupted } from '../context.ts'
 
 const POLL_MS = 150
@@ -36,9 +36,7 @@ export function readinessOf (role: Role, nodes: readonly RoleNode[]): Readiness 
     }
   }
   const lost = new Set(role.holding.flatMap(holder => (holder.reachable ? [] : [holder.name])))
-  const asked = nodes.filter(
-    row => !lost.has(row.node) && !row.problem?.endsWith(' is unreachable') && !answersOnlyLocally(row)
-  )
+  const asked = nodes.filter(row => !lost.has(row.node) && !isUnreachableHolder(row) && !answersOnlyLocally(row))
   const current = asked.map(row => ({ ...row, here: revisionOn(row, revision) < revision ? null : row.here }))
   const unready = current.filter(({ here }) => here?.state !== 'ready')
   if (unready.length === 0 && nodes.length > 0)

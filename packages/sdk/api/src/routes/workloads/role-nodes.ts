@@ -17,7 +17,9 @@ const roleNode = z.object({
   messages: z.array(roleMessage).optional().meta({
     description: 'What the role has logged and printed there, and how its processes ended. Only for operators.'
   }),
-  problem: z.string().optional().meta({ description: 'Why the member did not answer.' })
+  problem: z.string().optional().meta({ description: 'Why the member did not answer.' }),
+  isUnreachable: z.boolean().optional()
+    .meta({ description: 'With a problem: whether the cluster knows the member as unreachable.' })
 }).meta({ id: 'RoleNode' })
 export type RoleNode = z.output<typeof roleNode>
 

@@ -83,7 +83,7 @@ async function statusRows (call: Call<'role-nodes'>, member: NodeId | null): Pro
     const { programs, ...status } = part ?? {}
     const here = part == null ? null : hereOf(status as LocalRoleStatus)
     const row = { node: nameOf(call, id), here, ...programs !== undefined && { programs } }
-    rows.push(error === undefined ? row : { ...row, problem: error.message })
+    rows.push({ ...row, ...error && { problem: error.message, isUnreachable: isUnreachable(node.control(), id) } })
   }
   return rows
 }
