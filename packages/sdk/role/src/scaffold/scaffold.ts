@@ -10,6 +10,7 @@ export function scaffold (name: string, sdk: string): Readonly<Record<string, st
     'tsconfig.json': TSCONFIG,
     '.gitignore': 'node_modules\n',
     'index.ts': indexTs(name),
+    'problem-types.ts': problemTypesTs(name),
     'index.test.ts': testTs(name),
     'README.md': readme(name)
   }
@@ -36,6 +37,7 @@ import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { defineRole } from '@hivemind/role'
 import * as z from 'zod'
+import { problem } from './problem-types.ts'
 
 export const role = defineRole({
   name: '${name}',
@@ -63,6 +65,10 @@ export const role = defineRole({
     report(\`\${wanted.length} files\`)
   },
 
+  // What is wrong now, for hivemind problems, alerts and the console.
+  problems: ({ view }) => view.filter(({ definition }) => definition['port'] === undefined)
+    .map(({ name }) => problem('no-port', \`${name}/\${name}\`, { name })),
+
   // Actions for tasks: hivemind task run ${name} count
   actions: {
     count: {
@@ -71,6 +77,20 @@ export const role = defineRole({
       run: async (_, { config }) => ({ files: (await readdir(config.directory)).length })
     }
   }
+})
+`
+
+const problemTypesTs = (name: string): string => `/** The types of problems that the role reports. */
+import { defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
+
+export const problem = problemFactory({
+  'no-port': defineProblem({
+    about: ['${name}'], // the kinds of its objects
+    severity: 'info', // or 'warning' if users will be affected, and 'critical' if they are
+    meaning: 'A resource names no port.',
+    cause: ({ name }: { name: string }) => \`\${name} has no port\`,
+    remedy: ({ name }) => [step('Give it one: ', hivemind\`resource change ${name}/\${name} -d {"port":80}\`)]
+  })
 })
 `
 
@@ -85,7 +105,7 @@ import { role } from './index.ts'
 const one = (name: string) =>
   ({ id: \`R-\${name}\`, kind: '${name}', name, definition: {}, tags: {}, parent: '', keys: [], version: 1 })
 
-test('it keeps one file for each resource', async () => {
+test('it keeps one file for each resource, and reports a missing port', async () => {
   const directory = await mkdtemp(join(tmpdir(), '${name}-'))
   const cluster = harness(role, { config: { directory } })
   cluster.apply({ resources: [one('a'), one('b')] }).grant()
@@ -94,6 +114,7 @@ test('it keeps one file for each resource', async () => {
   cluster.apply({ resources: [one('b')] })
   await cluster.settled()
   assert.deepEqual(await readdir(directory), ['b.json'])
+  assert.deepEqual((await cluster.problems()).map(({ cause }) => cause), ['b has no port'])
   await cluster.stop()
   await rm(directory, { recursive: true })
 })
@@ -108,6 +129,8 @@ const readme = (name: string): string => `# ${name}
 **View.** Names and definitions of the resources.
 
 **Files.** \`*.json\` in the directory. All other files there are deleted.
+
+**Problems.** \`no-port\`: a resource names no port.
 
 **Failure.** It is retried with pauses of up to ten seconds. Without a quorum the files stay as they are.
 
