@@ -1,8 +1,9 @@
 /**
- * What the role needs only for clusters that began with release 0.1.1, whose schemas of `pool` and `machine` lack the
- * fields for port checks and boot reports.
+ * What the role needs only for earlier releases. The schemas of `pool` and `machine` in release 0.1.1 lack the fields
+ * for port checks and boot reports.
  */
-import type { Pool } from './pool.ts'
+import type { Obstacle } from './marks.ts'
+import type { MachineRow, Pool } from './pool.ts'
 
 /** Until an upgrade is finished, the log refuses new fields. */
 const UNKNOWN_FIELD = ['HIVE_UPGRADE_PENDING', 'HIVE_RESOURCE_DEFINITION']
@@ -27,3 +28,12 @@ export const LEGACY_POOL_FIELDS = { portCheck: 'off' } as const
  * `portCheck`, and its firewall may admit only clients.
  */
 export const toleratesClosedPorts = (pool: Pick<Pool, 'portCheck'> | undefined): boolean => pool?.portCheck !== 'on'
+
+/** Holders up to release 0.1.4 know an obstacle only by these prefixes of a machine's `reason`. */
+export const REASON_PREFIXES = { refused: 'refused: ', unreached: 'not reached: ' } as const
+const OBSTACLE_STATES = { refused: 'wanted', unreached: 'joined' } as const
+
+/** Such a holder writes no mark for an obstacle, and does not remove ours when the machine advances. */
+export const hasObstacle = (machine: Pick<MachineRow, 'state' | 'reason' | 'obstacle'>, obstacle: Obstacle): boolean =>
+  machine.state === OBSTACLE_STATES[obstacle] &&
+  (machine.obstacle === obstacle || machine.reason.startsWith(REASON_PREFIXES[obstacle]))

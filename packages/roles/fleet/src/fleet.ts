@@ -7,6 +7,7 @@ import { type Provider, ProviderError } from '@hivemind/clouds'
 import { isLeaving } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { BudgetWatch, budgetUsesOf, type Notifier } from './budgets/budget-watch.ts'
+import { hasObstacle } from './compat.ts'
 import { type Config, hasProvider } from './config.ts'
 import { LoadLog } from './demand/load-log.ts'
 import { recordLineage, updateMarks } from './machines/machine-records.ts'
@@ -17,8 +18,8 @@ import { DECISION_EVENT, readDecision } from './policy/decision-log.ts'
 import { isLost, type Statistic } from './policy/load-policy.ts'
 import { followsConnections, type MachineRow, type PoolRow, type ProviderName } from './pool.ts'
 import {
-  type Condition, dataProblems, type Failure, type FleetStatus, hiddenProblems, obstacleProblems, type PoolStatus,
-  poolProblems, stalledDrains, uncheckedProblems
+  type Condition, dataProblems, type Failure, type FleetStatus, hiddenProblems, leftoverRefusals, obstacleProblems,
+  type PoolStatus, poolProblems, stalledDrains, uncheckedProblems
 } from './problems.ts'
 import { Presence, ReportLog } from './reports/connection-reports.ts'
 import { WaitLog } from './reports/wait-log.ts'
@@ -81,7 +82,7 @@ export class Fleet {
     return fleet
   }
 
-  /** @throws the first error, when everything else has been done */
+  /** @throws the first error that is not a provider's, when everything else has been done */
   async reconcile (context: FleetContext): Promise<void> {
     const { view, config: { reportSeconds } } = context
     context.again(this.#environment.now() + reportSeconds * 1_000)
@@ -129,17 +130,26 @@ export class Fleet {
     const machines = view.machines.filter(({ provider }) => provider === name)
     const pools = view.pools.filter(({ provider }) => provider === name)
     if (machines.length + pools.length === 0) return
-    const fail = (error: Error, isProviders = error instanceof ProviderError): never => {
+    // The problem `provider-refuses` reports the errors of a provider, and the next round tries again.
+    const fail = (error: Error, isProviders = error instanceof ProviderError): null => {
+      const isNew = this.#failures.get(name)?.message !== error.message
       this.#failures.set(name, { message: error.message, isProviders })
-      throw error
+      if (!isProviders) throw error
+      if (isNew) context.log('warn', `a request to ${name} has failed: ${error.message}`)
+      return null
     }
     const provider = await this.#environment.openProvider(name, context).catch((error: Error) => fail(error, true))
+    if (provider === null) return
     await prices.read(provider, pools)
       .catch((error: Error) => context.log('warn', `the prices of ${name} cannot be read: ${error.message}`))
     context.progress() // A slow provider may take half a minute for each request.
-    await provisioner.advance(machines, provider, context).catch(fail)
-    if (provisioner.refusal === null) this.#failures.delete(name)
-    else this.#failures.set(name, { message: provisioner.refusal, isProviders: true })
+    try {
+      await provisioner.advance(machines, provider, context)
+      if (provisioner.refusal === null) this.#failures.delete(name)
+      else this.#failures.set(name, { message: provisioner.refusal, isProviders: true })
+    } catch (error) {
+      fail(error as Error)
+    }
   }
 
   /** The status from which problems and metrics are derived. */
@@ -163,7 +173,8 @@ export class Fleet {
     const hidden = view.machines.filter(one => this.isHidden(one))
     return [
       ...hiddenProblems(hidden), ...view.pools.flatMap(pool => this.#obstaclesOf(pool, view)),
-      ...dataProblems(leaving, view), ...stalledDrains(view, this.#environment.now())
+      ...dataProblems(leaving, view), ...stalledDrains(view, this.#environment.now()),
+      ...[...this.#failures].flatMap(([provider, failure]) => leftoverRefusals(view, provider, failure))
     ]
   }
 
@@ -188,7 +199,7 @@ export class Fleet {
     return {
       name, provider, minimum, reasons: this.scaler.decide(pool, view).decision.reasons,
       machines: view.machines.filter(one => one.pool === name)
-        .map(one => ({ name: one.name, ...this.conditionOf(one, view) })),
+        .map(one => ({ name: one.name, isRefused: hasObstacle(one, 'refused'), ...this.conditionOf(one, view) })),
       failure: this.#failures.get(provider) ?? null,
       startFailure: this.#providers.get(provider)?.provisioner.startFailureOf(pool) ?? null
     }

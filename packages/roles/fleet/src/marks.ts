@@ -17,11 +17,16 @@ const TAGS = {
   /** Present if it was ordered in a private network. */
   network: 'hivemind-network',
   /** Present if its node kept disks when it last had the role `hypervisor`. */
-  keptDisks: 'hivemind-kept-disks'
+  keptDisks: 'hivemind-kept-disks',
+  /** The `Obstacle` that its `reason` describes, if any. */
+  obstacle: 'hivemind-obstacle'
 } as const
 type Name = keyof typeof TAGS
 
 export type Marks = { readonly [Mark in Name]?: string | undefined }
+
+/** What holds a machine up: the provider has refused its order, or its ports do not answer. */
+export type Obstacle = 'refused' | 'unreached'
 
 export const readMarks = (tags: Tags): Marks =>
   Object.fromEntries(Object.entries(TAGS).flatMap(([name, tag]) => tags[tag] === undefined ? [] : [[name, tags[tag]]]))

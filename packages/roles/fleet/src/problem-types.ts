@@ -48,11 +48,11 @@ export const problemTypes = {
     },
     meaning: 'Requests to the provider fail.',
     advice: 'Check the account, the token and the pool.',
-    cause: ({ provider, why }: OfPool & { provider: string, needsMachine: boolean, isRemoved?: boolean }) =>
+    cause: ({ provider, why }: OfPool & { provider: string, needsMachine: boolean, isLeftover?: boolean }) =>
       `requests to ${provider} fail: ${why}`,
-    remedy: ({ pool, provider, isRemoved }) => [
+    remedy: ({ pool, provider, isLeftover }) => [
       step(`Check the account at ${provider}, its token (`, setTokenCommand(provider), '),'),
-      isRemoved
+      isLeftover
         ? step('and the machines that are left: ', hivemind`fleet list`)
         : step('and the size, region and image: ', hivemind`pool show ${pool}`)
     ]
@@ -95,7 +95,8 @@ export const problemTypes = {
     cause: ({ machine, why }: OfPool & OfMachine) => `machine ${machine} gets clients, who may not get through: ${why}`,
     remedy: ({ pool }) => [
       step('If your firewall admits clients and not the voters, give the pool --port-check off.'),
-      step('Otherwise remove the cause, set --port-check on, and replace the machines: ', hivemind`pool refresh ${pool}`)
+      step('Otherwise remove the cause, set --port-check on,'),
+      step('and replace the machines: ', hivemind`pool refresh ${pool}`)
     ]
   }),
 

@@ -5,7 +5,7 @@
 import { isLeaving, type MachineState } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { BudgetUse } from './budgets/budget-notices.ts'
-import { REFUSED } from './machines/provisioner.ts'
+import { REASON_PREFIXES } from './compat.ts'
 import type { Obstacles } from './policy/change.ts'
 import type { MachineRow, PoolRow } from './pool.ts'
 import { LATE_MINUTES, problem } from './problem-types.ts'
@@ -24,7 +24,7 @@ export interface Failure {
 }
 
 export interface PoolStatus extends Pick<PoolRow, 'name' | 'provider' | 'minimum'> {
-  readonly machines: ReadonlyArray<Condition & { readonly name: string }>
+  readonly machines: ReadonlyArray<Condition & { readonly name: string, readonly isRefused?: boolean }>
   readonly failure: Failure | null
   /** Why its last machine did not start; null if one has started since. */
   readonly startFailure: string | null
@@ -81,9 +81,20 @@ export function stalledDrains (
 function refusals ({ name, provider, machines, failure }: PoolStatus): readonly Problem[] {
   const waiting = machines.filter(({ state }) => state === 'wanted')
   const why = failure?.isProviders === true ? failure.message
-    : waiting.find(({ reason }) => reason.startsWith(REFUSED))?.reason.slice(REFUSED.length)
+    : waiting.find(({ isRefused }) => isRefused)?.reason.replace(REASON_PREFIXES.refused, '')
   if (why === undefined) return []
   return [problem('provider-refuses', `pool/${name}`, { pool: name, provider, why, needsMachine: waiting.length > 0 })]
+}
+
+/** Machines still cost money after their pool was removed, became invalid, or went to another provider. */
+export function leftoverRefusals (
+  { machines, pools }: Pick<FleetView, 'machines' | 'pools'>, provider: string, { message: why, isProviders }: Failure
+): readonly Problem[] {
+  if (!isProviders) return []
+  const names = new Set(machines.filter(one => one.provider === provider).map(({ pool }) => pool))
+  for (const pool of pools) if (pool.provider === provider) names.delete(pool.name)
+  return [...names].map(pool =>
+    problem('provider-refuses', `pool/${pool}`, { pool, provider, why, needsMachine: false, isLeftover: true }))
 }
 
 function lateMachines ({ name, machines, startFailure }: PoolStatus, now: number): readonly Problem[] {

@@ -6,10 +6,9 @@
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { MachineState } from '@hivemind/contracts'
+import { hasObstacle } from './compat.ts'
 import { type Cause, deletionStateOf, enterState } from './machines/machine-records.ts'
-import { UNREACHED } from './machines/port-checks.ts'
 import type { PriceList } from './machines/price-list.ts'
-import { REFUSED } from './machines/provisioner.ts'
 import { poolMarks, withMarks } from './marks.ts'
 import { announcedAt, slowestStartMs } from './policy/announcements.ts'
 import { type Change, type Decision, isChange } from './policy/change.ts'
@@ -17,6 +16,7 @@ import {
   causeOfDecision, DECISION_EVENT, DecisionFilter, decideOn, type Inputs, recordOf
 } from './policy/decision-log.ts'
 import type { ScaledMachine } from './policy/load-policy.ts'
+import { isOutdated } from './policy/refresh.ts'
 import { billedOf, MACHINES, type MachineRow, POOLS, type PoolRow, weightsOf } from './pool.ts'
 import { outsideRoom, type ReportLog } from './reports/connection-reports.ts'
 import type { WaitLog } from './reports/wait-log.ts'
@@ -191,9 +191,10 @@ export class Scaler {
 }
 
 async function stopRefresh (
-  { id, refresh }: PoolRow, failure: string, { resources, view }: FleetContext, cause: Cause
+  { id, name, refresh }: PoolRow, failure: string, { resources, view }: FleetContext, cause: Cause
 ): Promise<void> {
-  const why = view.machines.find(({ name, state }) => state === 'failed' && failure.includes(name))?.reason
+  const why = view.machines.find(one => one.pool === name && one.state === 'failed' &&
+    one.replaces !== undefined && !one.retired && !isOutdated(one, { refresh }))?.reason
   const stopped = { ...refresh, failure: (why === undefined ? failure : `${failure}: ${why}`).slice(0, 512) }
   // An operator may have begun another refresh meanwhile, which must not be stopped.
   await resources.change({ id }, ({ definition }) =>
@@ -202,10 +203,9 @@ async function stopRefresh (
 }
 
 export function scaledMachine (machine: MachineRow, { nodes, pools }: FleetView): ScaledMachine {
-  const { name, pool, state, since, retired, reason, spare, generation, replaces, weight } = machine
+  const { name, pool, state, since, retired, spare, generation, replaces, weight } = machine
   // A refused or unreached machine adds no capacity, but ordering a further machine would not help either.
-  const refused = (state === 'wanted' && reason.startsWith(REFUSED)) ||
-    (state === 'joined' && reason.startsWith(UNREACHED))
+  const refused = hasObstacle(machine, 'refused') || hasObstacle(machine, 'unreached')
   const bootSeconds = pools.find(({ name }) => name === pool)?.bootSeconds
   const { reachable = false, contents = '' } = nodes.find(node => node.name === name) ?? {}
   const holdsData = contents !== '' || undefined

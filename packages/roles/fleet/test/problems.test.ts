@@ -33,7 +33,10 @@ const POOLS: ReadonlyArray<readonly [string, Partial<PoolStatus>, RegExp]> = [
     /^critical provider-refuses .*\ncritical below-minimum pool\/px: .* 0 ready .*401 unauthorized$/
   ],
   [
-    'a refused order', { machines: [machine('ready'), machine('wanted', 1, 'refused: POST /servers: 412 sold out')] },
+    'a refused order',
+    {
+      machines: [machine('ready'), { ...machine('wanted', 1, 'refused: POST /servers: 412 sold out'), isRefused: true }]
+    },
     /^critical provider-refuses .*: POST \/servers: 412 sold out$/
   ],
   [

@@ -3,9 +3,10 @@ import { createHash, randomBytes } from 'node:crypto'
 import type { Instance, Provider } from '@hivemind/clouds'
 import { isUnreached } from '@hivemind/contracts'
 import { withNewFields } from '../compat.ts'
+import { type Obstacle, withMarks } from '../marks.ts'
 import { bootMsOf, MACHINES, type MachineDefinition, type MachineRow, type Offer } from '../pool.ts'
 import type { FleetContext } from '../view.ts'
-import { PortChecks } from './port-checks.ts'
+import { type Delay, PortChecks } from './port-checks.ts'
 import type { ProviderAccess } from './provider-access.ts'
 
 /** The prefix of a machine's `reason` that quotes a report of its boot script. */
@@ -72,28 +73,28 @@ export class FirstBoot {
    */
   async reach (
     machine: MachineRow, instance: Instance | undefined, context: FleetContext
-  ): Promise<string | null | undefined> {
+  ): Promise<Delay | null | undefined> {
     if (!isUnreached(machine) || !['joined', 'ready', 'draining'].includes(machine.state)) return null
     const bootMs = bootMsOf(context.view.pools.find(({ name }) => name === machine.pool))
     const hasWaited = this.#now() >= machine.since + Math.min(OPTIONAL_CHECK_MS, bootMs / 2)
     const result = await this.#ports.check({ machine, instance, hasWaited }, context)
-    if (typeof result === 'string') return result
+    if (result !== null && 'reason' in result) return result
     const reason = machine.state === 'joined' ? { reason: 'its node has joined, and may get clients' } : {}
     if (result === null) context.again(this.#now() + 1_000)
     else await amend(machine, { ...result, ...reason, reached: true }, context)
     return undefined
   }
 
-  /** Write what a machine is waiting for into its `reason`. @param obstacle - why one that has joined is not ready */
-  async note (machine: MachineRow, obstacle: string | null | undefined, context: FleetContext): Promise<void> {
+  /** Write what a machine is waiting for into its `reason`. */
+  async note (machine: MachineRow, delay: Delay | null, context: FleetContext): Promise<void> {
     const { name, state, since, reason: before } = machine
     const report = context.view.bootReports.find(({ machine }) => machine === name)
-    const reason = state === 'joined' ? obstacle : state === 'booting' && report && `${REPORTED}${report.text}`
+    const reason = state === 'joined' ? delay?.reason : state === 'booting' && report && `${REPORTED}${report.text}`
     if (typeof reason !== 'string' || reason === before) return
     const pauseMs = isAlike(reason, before) ? ALIKE_MS : NOTE_MS
     if (this.#now() < Math.max(since, this.#notedAt.get(name) ?? 0) + pauseMs) return
     this.#notedAt.set(name, this.#now())
-    await amend(machine, { reason }, context)
+    await amend(machine, { reason, obstacle: delay?.obstacle }, context)
     context.log('info', `machine ${name} is ${state}: ${reason}`)
   }
 }
@@ -103,9 +104,10 @@ const isAlike = (one: string, other: string): boolean => one.replaceAll(/\d+/g, 
 /** Change fields of a machine, which stays in its state. */
 async function amend (
   { row }: MachineRow,
-  change: Partial<MachineDefinition>,
+  { obstacle, ...change }: Partial<MachineDefinition> & { readonly obstacle?: Obstacle | undefined },
   { resources }: FleetContext
 ): Promise<void> {
   const definition = MACHINES.schema.parse({ ...row.definition, ...change })
-  await resources.change(row, { definition }, { cause: row.changedIndex, reason: change.reason ?? 'its ports answer' })
+  const grounds = { cause: row.changedIndex, reason: change.reason ?? 'its ports answer' }
+  await resources.change(row, { definition, tags: withMarks(row.tags, { obstacle }) }, grounds)
 }

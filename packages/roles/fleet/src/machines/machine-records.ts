@@ -25,7 +25,8 @@ export async function enterState (
   since: number, { resources, log }: Pick<FleetContext, 'resources' | 'log'>,
   cause: Cause | null = change.state === 'failed' && row.definition['state'] !== 'failed' ? null : row.changedIndex
 ): Promise<ResourceRow> {
-  const { state, reason, marks = {} } = change
+  const { state, reason } = change
+  const marks = { ...reason !== row.definition['reason'] && { obstacle: undefined }, ...change.marks }
   const definition = MACHINES.schema.parse({ ...row.definition, ...change, since }) // The log refuses other fields.
   const written = await resources.change(
     row,

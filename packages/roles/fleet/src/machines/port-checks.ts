@@ -8,13 +8,11 @@ import { setTimeout } from 'node:timers/promises'
 import type { Instance } from '@hivemind/clouds'
 import type { NeedsOfRoles } from '@hivemind/role'
 import { runProbe } from '@hivemind/system'
-import { toleratesClosedPorts } from '../compat.ts'
+import { REASON_PREFIXES, toleratesClosedPorts } from '../compat.ts'
+import type { Obstacle } from '../marks.ts'
 import type { MachineDefinition, MachineRow, PoolRow } from '../pool.ts'
 import type { FleetContext } from '../view.ts'
 import { unreadyRoles } from './machine-records.ts'
-
-/** The prefix of a machine's `reason` while its ports do not answer. */
-export const UNREACHED = 'not reached: '
 
 const CONNECT_MS = 3_000
 /** A check that takes longer goes on in the background: other machines must not wait for a firewall. */
@@ -23,6 +21,8 @@ const WAIT_MS = 200
 type RolePort = NeedsOfRoles['ports'][number]
 /** What is written about a machine that was reached. */
 export type Reached = Pick<MachineDefinition, 'publicAddress' | 'publicPorts' | 'unchecked'>
+/** Why a machine that has joined is not ready. */
+export interface Delay { readonly reason: string, readonly obstacle?: Obstacle }
 
 export interface Candidate {
   readonly machine: MachineRow
@@ -39,13 +39,14 @@ export const portText = ({ port, protocol }: RolePort): string => `${port}/${pro
 
 export class PortChecks {
   readonly #running = new Map<string, Promise<void>>()
-  readonly #results = new Map<string, Reached | string>()
+  readonly #results = new Map<string, Reached | Delay>()
 
-  /** @returns why it is not reached, as text; null while the first check goes on */
-  async check (candidate: Candidate, context: FleetContext): Promise<Reached | string | null> {
+  /** @returns null while the first check goes on */
+  async check (candidate: Candidate, context: FleetContext): Promise<Reached | Delay | null> {
     const { name } = candidate.machine
-    if (!this.#running.has(name) && typeof this.#results.get(name) !== 'object') {
-      const running = reach(candidate, context).catch((error: Error) => unknownText(error.message))
+    const last = this.#results.get(name)
+    if (!this.#running.has(name) && (last === undefined || 'reason' in last)) {
+      const running = reach(candidate, context).catch((error: Error) => ({ reason: unknownText(error.message) }))
       this.#running.set(
         name,
         running.then(result => {
@@ -65,23 +66,24 @@ export class PortChecks {
 
 const unknownText = (why: string): string => `its ports are not known: ${why.slice(0, 300)}`
 
-async function reach ({ machine, instance, hasWaited }: Candidate, context: FleetContext): Promise<Reached | string> {
+async function reach ({ machine, instance, hasWaited }: Candidate, context: FleetContext): Promise<Reached | Delay> {
   const { view, membership, self, signal } = context
   const pool = view.pools.find(({ name }) => name === machine.pool)
   const own = view.nodes.find(({ name }) => name === machine.name)?.addresses ?? []
   const address = !(machine.network ?? pool?.network) ? undefined : instance === undefined ? null : instance.address
-  if (address === null) return 'the provider lists no public address for it yet'
+  if (address === null) return { reason: 'the provider lists no public address for it yet' }
   const { ports, problems: [problem] } = await membership.needsOf({ pool: machine.pool })
   const isNeeded = pool?.portCheck !== 'off' || address !== undefined
   // The ports of a role that fails to load here are unknown. The agent tries again after a minute, so wait, but not for
   // ever: the role may work on the machine.
   const unknown = problem !== undefined && isNeeded ? unknownText(problem) : ''
-  if (unknown !== '' && !hasWaited) return unknown
+  if (unknown !== '' && !hasWaited) return { reason: unknown }
   const targets = pool?.portCheck === 'off' ? [] : targetsOf(ports, pool, own, address === undefined ? own : [address])
   const closed = (await Promise.all(targets.map(async target => await problemOf(target, signal)))).flat()
-  const why = closed.length === 0 ? '' : `${UNREACHED}${self.name} cannot connect to ${closed.join(', ')}`.slice(0, 400)
+  const why = closed.length === 0 ? ''
+    : `${REASON_PREFIXES.unreached}${self.name} cannot connect to ${closed.join(', ')}`.slice(0, 400)
   if (why !== '' && (!toleratesClosedPorts(pool) || !hasWaited || await unreadyRoles(machine, context) !== null))
-    return why
+    return { reason: why, obstacle: 'unreached' }
   const unchecked = why || unknown
   const publicPorts = [
     ...new Set([...ports.filter(({ from }) => from === 'clients').map(portText), ...(pool?.ports ?? [])])

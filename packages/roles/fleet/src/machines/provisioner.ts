@@ -7,6 +7,8 @@
  */
 import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
 import { isUnreached, type MachineState } from '@hivemind/contracts'
+import { REASON_PREFIXES } from '../compat.ts'
+import type { Obstacle } from '../marks.ts'
 import {
   attachmentsOf, bootMsOf, type MachineRow, type Offer, offersIn, offersOf, POOLS, type PoolRow, weightsOf
 } from '../pool.ts'
@@ -17,6 +19,7 @@ import { FirstBoot, newBootKey, withChecks, withReport } from './first-boot.ts'
 import { nextStep, type Observation, type OrderError } from './machine-lifecycle.ts'
 import { enterState, mark, removeMachine, removeNode, revokeJoinToken, unreadyRoles } from './machine-records.ts'
 import { hiddenMachines } from './ownership.ts'
+import type { Delay } from './port-checks.ts'
 import type { PriceList } from './price-list.ts'
 import { type Listing, ProviderAccess } from './provider-access.ts'
 import { StartBackoff } from './start-backoff.ts'
@@ -28,10 +31,9 @@ const NEEDS_LISTING: ReadonlySet<MachineState> = new Set(['requested', 'failed',
 const STARTING: ReadonlySet<MachineState> = new Set(['booting', 'joined'])
 /** The drain time of machines whose pool was removed before they had marks. */
 const DRAIN_SECONDS = 15
-/** The prefix of a machine's `reason` after the provider has refused its order. */
-export const REFUSED = 'refused: '
 
-type Outcome = Pick<MachineRow, 'state' | 'reason'> & Partial<Pick<MachineRow, 'instance'>>
+type Outcome = Pick<MachineRow, 'state' | 'reason'> & Partial<Pick<MachineRow, 'instance'>> &
+  { readonly marks?: { readonly obstacle: Obstacle } }
 
 export class Provisioner {
   readonly #now: () => number
@@ -98,12 +100,12 @@ export class Provisioner {
     const closed = seen.node === 'reachable' ? await this.#firstBoot.reach(machine, instance, context) : null
     if (closed === undefined) return
     const isAsked = machine.state === 'joined' && seen.node === 'reachable' && seen.report !== null
-    const unready = !isAsked ? undefined
-      : await unreadyRoles(machine, context) ?? closed ?? serviceProblem(machine, context.view)
-    const step = nextStep(machine, { ...seen, ...unready === undefined ? {} : { unready } }, now)
+    const delay = !isAsked ? closed
+      : delayFor(await unreadyRoles(machine, context)) ?? closed ?? delayFor(serviceProblem(machine, context.view))
+    const step = nextStep(machine, { ...seen, ...isAsked && { unready: delay?.reason ?? null } }, now)
     if (step.type !== 'delete') this.#dataGuard.reset(machine.name)
     switch (step.type) {
-      case 'wait': return await this.#firstBoot.note(machine, unready ?? closed, context)
+      case 'wait': return await this.#firstBoot.note(machine, delay, context)
       case 'enter': {
         const { type: _type, ...change } = step // The definition of a machine has no other fields.
         if (change.state === 'failed') change.reason = withReport(change.reason, machine)
@@ -242,13 +244,15 @@ export class Provisioner {
       this.#backoff.refused(backoffKeyOf(pool), order, this.#now())
       const message = `${error.message} (${order.size} in ${order.region})`.slice(0, 450)
       log('warn', `${order.machine}: ${message}`)
-      if (error.refused) return { state: 'wanted', reason: `${REFUSED}${message}` }
+      if (error.refused)
+        return { state: 'wanted', reason: `${REASON_PREFIXES.refused}${message}`, marks: { obstacle: 'refused' } }
       this.#orderErrors.set(order.machine, { message, at: this.#now() })
       throw error
     }
   }
 }
 
+const delayFor = (reason: string | null): Delay | null => reason === null ? null : { reason }
 const hasBudget = (pool: PoolRow, { config }: FleetContext): boolean => pool.budget > 0 || config.budget > 0
 const backoffKeyOf = ({ name, changedIndex }: PoolRow): string => `${name}@${changedIndex}`
 

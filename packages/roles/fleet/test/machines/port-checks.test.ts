@@ -16,7 +16,7 @@ const CLOSED = { port: (server.address() as AddressInfo).port, protocol: 'tcp', 
 await once(server.close(), 'close')
 
 const definition = { pool: 'px', provider: 'hetzner', state: 'joined', since: 0, reason: '', reached: false }
-const MACHINE = { ...definition, name: 'px-1', row: { definition } } as unknown as MachineRow
+const MACHINE = { ...definition, name: 'px-1', row: { definition, tags: {} } } as unknown as MachineRow
 const NODES = [{ name: 'px-1', reachable: true, addresses: ['127.0.0.1'] }]
 
 interface Case { readonly pool?: object, readonly role?: string, readonly needs?: object }
@@ -40,20 +40,20 @@ async function resultAt (seconds: number, { pool, role = 'ready', needs }: Case)
   }
 }
 
-const WAITS = /^not reached: a cannot connect to port/
+const WAITS = { reason: /^not reached: a cannot connect to port/, obstacle: 'unreached' }
 
 t.test('a closed port holds a machine up for good only if its pool demands the check', async t => {
   t.match(await resultAt(800, { pool: { portCheck: 'on' } }), WAITS)
   t.match(await resultAt(80, {}), WAITS)
   t.match(await resultAt(90, { role: 'starting' }), WAITS, 'its role may still open it')
-  t.match(await resultAt(90, {}), { reached: true, unchecked: WAITS })
+  t.match(await resultAt(90, {}), { reached: true, unchecked: WAITS.reason })
   t.match(await resultAt(30, { pool: { bootSeconds: 60 } }), { reached: true }, 'before it would be deleted')
   t.match(await resultAt(0, { pool: { portCheck: 'off' } }), { reached: true, unchecked: undefined })
 })
 
 t.test('a role whose ports cannot be read does not pass the check silently', async t => {
   const unread = { pool: { portCheck: 'on' }, needs: { ports: [], problems: ['role shop: it sent no manifest'] } }
-  t.equal(await resultAt(0, unread), 'its ports are not known: role shop: it sent no manifest')
+  t.strictSame(await resultAt(0, unread), { reason: 'its ports are not known: role shop: it sent no manifest' })
   t.match(await resultAt(90, unread), { reached: true, unchecked: /role shop/ })
 })
 
