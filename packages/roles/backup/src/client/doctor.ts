@@ -7,6 +7,7 @@ import { HivemindError } from '@hivemind/base'
 import type { DoctorExtension } from '@hivemind/command/clients'
 import type { CheckRow } from '@hivemind/command/health'
 import { BACKUP_ROLE, DEPLOYER } from '@hivemind/contracts'
+import { problem } from '../monitoring/problem-types.ts'
 
 const NAMES_SHOWN = 8
 
@@ -17,12 +18,15 @@ export const doctor: DoctorExtension = {
   async productionChecks (enabled, client) {
     const roles = enabled.map(({ name }) => name)
     return [
-      roles.includes(BACKUP_ROLE)
-        ? ['backups', 'ok', 'enabled']
-        : ['backups', 'warning', 'not enabled', 'Choose where they go: hivemind backup enable REPOSITORY'],
+      roles.includes(BACKUP_ROLE) ? ['backups', 'ok', 'enabled'] : notEnabledRow(),
       ...roles.includes('placement') ? [await volumesRow(client, roles)] : []
     ]
   }
+}
+
+function notEnabledRow (): CheckRow {
+  const { remedy } = problem('backups-stopped', `role/${BACKUP_ROLE}`, { lacks: 'repository' })
+  return ['backups', 'warning', 'not enabled, so there is no repository', remedy]
 }
 
 async function listOf<Item> (client: Client, name: string, ask: string): Promise<readonly Item[]> {

@@ -91,8 +91,8 @@ export const problemTypes = {
 
   'backup-damaged': defineProblem({
     about: SUBJECTS, severity: 'warning',
-    meaning: 'Files of the repository are [wrong or gone](../how-to/backups.md#integrity-checks), so even new backups ' +
-      'may be useless.',
+    meaning: 'Files of the repository are [wrong or gone](../how-to/backups.md#integrity-checks), so even new ' +
+      'backups may be useless.',
     advice: 'Run [`backup repair`](../how-to/backups.md#repair-a-repository).',
     cause: ({ subject, damage, hasSnapshots }: OfSubject & { damage: string, hasSnapshots: boolean }) =>
       `even new backups of ${subject} may not be restorable: ${damage}` +
