@@ -55,7 +55,9 @@ interface StalledStart extends OfApp {
 export const problemTypes = {
   'replicas-missing': defineProblem({
     about: ['app'],
-    severity: { rule: 'critical if none works, otherwise warning', of: ({ isDown }) => isDown ? 'critical' : 'warning' },
+    severity: {
+      rule: 'critical if none works, otherwise warning', of: ({ isDown }) => isDown ? 'critical' : 'warning'
+    },
     meaning: 'A service has lacked working replicas for 30 seconds, or its last one fails its health check.',
     advice: 'Read `app logs`. If a volume is lost, promote its standby or restore it.',
     cause: ({ passed, wanted, replaced, replica, note }: MissingReplicas) => `${passed} of ${wanted} replicas work: ` +
@@ -65,7 +67,8 @@ export const problemTypes = {
 
   'dependent-fails': defineProblem({
     about: ['app'], severity: 'critical',
-    meaning: "A service fails its route's test or its health check since one that it depends on was changed or stopped.",
+    meaning: "A service fails its route's test or its health check since one that it depends on was changed or " +
+      'stopped.',
     advice: 'Start or correct the service that it depends on.',
     cause: ({ why }: OfService & { why: string }) => `a service that it depends on was changed or stopped, and ${why}`,
     remedy: ({ app, service }) => [
@@ -166,7 +169,8 @@ export const problemTypes = {
   'owner-unconfirmed': defineProblem({
     about: ['vm', 'network'], severity: 'warning', adminOnly: true,
     meaning: 'A volume or network has the tag of an admin-only application, but an operator may have prepared it.',
-    advice: 'Remove it, or check it and [hand it over](../how-to/applications.md#what-an-admin-only-application-adopts).',
+    advice: 'Remove it, or check it and ' +
+      '[hand it over](../how-to/applications.md#what-an-admin-only-application-adopts).',
     cause: ({ name, app }: OfApp & { name: string, handOver: CommandWords }) =>
       `${name} has the tag of the admin-only application ${app}, but an operator may have prepared it`,
     remedy: ({ handOver }) => [step('Remove it, or check it and hand it over: ', handOver)]

@@ -152,7 +152,7 @@ function obstacleOf (
   if (recovery !== undefined) return { type: 'lost-volumes', recovery }
   if (replica?.phase !== 'placing') return { type: 'program' }
   const home = sources.find(({ disk }) => disk.state === 'intact')
-  if (home === undefined) return { type: 'no-node' }
+  if (home?.disk.node === undefined) return { type: 'no-node' }
   const found = snapshot.nodeArchitecture(snapshot.view.members.find(one => one.name === home.disk.node)?.id ?? '')
   const standby = snapshot.eligibleNodes(spec).find(({ id, reachable }) => reachable && id === home.standby?.node.id)
   return {

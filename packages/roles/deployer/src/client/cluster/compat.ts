@@ -1,5 +1,5 @@
 /** What the commands about applications do for a cluster whose upgrade from release 0.1.2 or 0.1.3 is not finished. */
-import type { Client } from '@hivemind/api'
+import { type Client, lacksTunnels } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Context, errorOf, usageError } from '@hivemind/command'
 import type { AskOptions } from '@hivemind/command/roles'
@@ -128,3 +128,7 @@ async function * readReplica (context: Context, placed: PlacedReplica, query: Qu
   }
   yield * lines.slice(Math.max(0, lines.length - (tail ?? Infinity)))
 }
+
+/** Whether a hypervisor is too old for the ask of a tunnel. It says so only in words. */
+export const lacksTunnelAsk = (error: unknown): boolean =>
+  lacksTunnels(error) && (error as Error).message.includes('has no request')

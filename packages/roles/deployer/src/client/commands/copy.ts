@@ -1,7 +1,6 @@
 /** `hivemind app cp`: this machine's end of a copy. The other end is the hypervisor of a replica. */
 import { posix } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { lacksTunnels } from '@hivemind/api'
 import { EXIT, type ExitCode, formatSize, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import { type Context, defineCommand, errorOf, throwIfInterrupted, usageError } from '@hivemind/command'
@@ -10,6 +9,7 @@ import { openTunnel } from '@hivemind/command/roles'
 import { DEPLOYER, execOptions, idsOfUser, labelOf } from '@hivemind/contracts'
 import { type Copied, localTree, nameOfCopy, receiveFiles, sendFiles } from '@hivemind/system/copy'
 import type { Tunnel } from '@hivemind/system/tunnel'
+import { lacksTunnelAsk } from '../cluster/compat.ts'
 import { askDeployer } from '../cluster/requests.ts'
 
 interface Paths {
@@ -54,7 +54,7 @@ export const appCopy = defineCommand({
       return showCopied(context, { ...copied, ...paths, app: name, replica })
     } catch (error) {
       throwIfInterrupted(context.io.stop, 'Only complete files have replaced others.')
-      if (lacksTunnels(error) && (error as Error).message.includes('has no request'))
+      if (lacksTunnelAsk(error))
         throw new HivemindError(errorOf('HIVE_CLI_ROLE', '"app cp" needs release 0.1.4 on the nodes'))
       if (error instanceof HivemindError) throw error
       throw new HivemindError(errorOf('HIVE_CLI_COPY', `cannot copy ${source}: ${(error as Error).message}`))

@@ -4,7 +4,6 @@
  */
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
-import { lacksTunnels } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import { type Context, defineCommand, errorOf, usageError } from '@hivemind/command'
@@ -12,6 +11,7 @@ import { printable } from '@hivemind/command/output'
 import { openTunnel } from '@hivemind/command/roles'
 import { DEPLOYER } from '@hivemind/contracts'
 import type { Tunnel } from '@hivemind/system/tunnel'
+import { lacksTunnelAsk } from '../cluster/compat.ts'
 import { askDeployer } from '../cluster/requests.ts'
 
 const LOOPBACK = '127.0.0.1'
@@ -73,7 +73,7 @@ async function probe (context: Context, target: Target): Promise<void> {
     await (await connect(context, target, true)).result
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    if (lacksTunnels(error) && error.message.includes('has no request'))
+    if (lacksTunnelAsk(error))
       throw new HivemindError(errorOf('HIVE_CLI_ROLE', '"app forward" needs release 0.1.4 on the nodes'))
     throw new HivemindError({ ...error.details, changed: 'no' }, { cause: error })
   }
