@@ -109,7 +109,7 @@ t.test('a problem of a role shows on every node, in every command and as an aler
     /^critical +fault\/pump1 +leak of role fault-finder, on d, since .*\n +pump1 leaks.*\n.*valve/
   )
   t.match(await ran('status', 'd'), /CRITICAL.*\nproblems critical fault\/pump1: pump1 leaks.* \(on d\)/s)
-  t.match(await ran('doctor', 'b'), /warning +fault\/pump1 +critical: pump1 leaks/)
+  t.match(await ran('doctor', 'b'), /failing +fault\/pump1 +critical: pump1 leaks/)
   t.match(await health('b'), {
     code: 2,
     stdout: /^CRITICAL[^|]*1 problem: fault\/pump1[^|]* \| members=4.* problems=1\n$/

@@ -147,3 +147,7 @@ export const WITH_STEPS = 'steps'
 /** An agent of 0.1.4 would pass the steps on to a deployer from whom it withholds the remedy. */
 export const problemsForCaller = (problems: readonly ClusterProblem[], input: unknown): readonly ClusterProblem[] =>
   input === WITH_STEPS ? problems : problems.map(({ steps, ...problem }) => problem)
+
+/** An agent of 0.1.4 also saved the problems of its debug switches, which have ended with it. */
+export const withoutDebugSwitches = <Saved extends Pick<ClusterProblem, 'role' | 'type'>>(saved: readonly Saved[]) =>
+  saved.filter(({ role, type }) => role !== '' || (type !== 'log-level-changed' && type !== 'trace-on'))

@@ -4,6 +4,8 @@
  *
  * Pure, and without imports of Node.js, because a browser loads it too.
  */
+import { hivemind, type RaisedProblem, remedyText, type Step, step } from '@hivemind/base/problems'
+import { type SHARED_TYPES, sharedProblem } from './health/problem-types.ts'
 import type { Member } from './routes/cluster/members.ts'
 import type { ClusterProblem, ProblemGroup, ProblemSummary } from './routes/monitoring/problems.ts'
 import type { Status } from './routes/monitoring/status.ts'
@@ -17,6 +19,7 @@ export interface Reason {
   readonly severity: 'critical' | 'warning'
   readonly text: string
   readonly remedy: string
+  readonly steps?: readonly Step[]
   /** Whether `hivemind problems` also lists it, so that a view that shows both can avoid a repetition. */
   readonly listed: boolean
 }
@@ -45,15 +48,15 @@ export interface LiteSummary {
   readonly meta: Meta
 }
 
-type Age = Pick<Meta, 'stale' | 'ageMs'>
+type Age = Pick<Meta, 'stale' | 'ageMs' | 'shutOut'>
+type Fault = Pick<RaisedProblem, 'severity' | 'cause' | 'steps'>
 
 interface Rule {
-  readonly severity: Reason['severity']
-  /** @returns a text for each thing that is wrong */
-  readonly find: (status: Status, age: Age) => readonly string[]
-  readonly remedy: string
+  readonly find: (status: Status, age: Age) => readonly Fault[]
   /** The type of the problem that agents report if this condition persists. */
-  readonly listedAs?: string
+  readonly listedAs?: keyof typeof SHARED_TYPES
+  /** The fields of the status say all that this problem does, and say it sooner. */
+  readonly replacesProblem?: true
 }
 
 /** Without a leader nothing can be changed, even if the election takes only a moment. */
@@ -61,9 +64,18 @@ export const hasNoQuorum = ({ phase, degraded, leader }: Status): boolean =>
   degraded || (phase === 'member' && leader === null)
 
 export const INCOMPLETE = 'no voter tells the problems of other nodes; it may be down, or of an older release'
-const JOIN_AGAIN = 'Run hivemind agent reset, and join again.'
+const JOIN_AGAIN = step('Run ', hivemind`agent reset`, ', and join again.')
 
-const when = (isSo: boolean, text: string): readonly string[] => isSo ? [text] : []
+const when = (isSo: boolean, fault: Fault): readonly Fault[] => isSo ? [fault] : []
+const critical = (cause: string, ...steps: readonly Step[]): Fault => ({ severity: 'critical', cause, steps })
+const warning = (cause: string, ...steps: readonly Step[]): Fault => ({ severity: 'warning', cause, steps })
+
+/** The problem of an agent that has no quorum, or is about to notice that. */
+export const quorumProblem = ({ name, degraded, degradedReason, quorum }: Status, age: Age): RaisedProblem =>
+  sharedProblem('no-quorum', 'cluster', {
+    reason: degradedReason || 'no leader', node: name, isShutOut: age.shutOut === true,
+    isElection: !degraded && quorum.reachable >= quorum.voters
+  })
 
 /**
  * The objects for which a problem of this type is muted. Only problems that agents report count, not those of roles.
@@ -76,68 +88,80 @@ const mutedAs = ({ problems }: Status, wanted: string): readonly string[] =>
  * seconds, and then counts as a listed problem.
  */
 const RULES = {
-  'fenced': {
-    severity: 'critical', remedy: JOIN_AGAIN,
-    find: ({ phase }) => when(phase === 'fenced', 'this agent is fenced')
-  },
+  'fenced': { find: ({ phase }) => when(phase === 'fenced', critical('this agent is fenced', JOIN_AGAIN)) },
   'join-refused': {
-    severity: 'critical', remedy: JOIN_AGAIN,
-    find: ({ joining }) =>
-      when(joining?.step === 'refused', `the join was refused: ${joining?.refusal?.detail ?? 'no reason was given'}`)
+    find: ({ joining }) => when(joining?.step === 'refused',
+      critical(`the join was refused: ${joining?.refusal?.detail ?? 'no reason was given'}`, JOIN_AGAIN))
   },
   'no-quorum': {
-    severity: 'critical', listedAs: 'no-quorum', remedy: 'See which voters are missing: hivemind cp peers',
-    find: status => when(hasNoQuorum(status), status.degradedReason || 'no leader')
+    listedAs: 'no-quorum', replacesProblem: true,
+    find: (status, age) => when(hasNoQuorum(status), quorumProblem(status, age))
   },
   'joining': {
-    severity: 'warning', remedy: 'See what it waits for: hivemind status',
     find: ({ phase, health, joining }) =>
-      when((phase === 'joining' || health === 'joining') && joining?.step !== 'refused', 'this agent is still joining')
+      when((phase === 'joining' || health === 'joining') && joining?.step !== 'refused',
+        warning('this agent is still joining', step('See what it waits for: ', hivemind`status`)))
   },
   'repairing': {
-    severity: 'warning', remedy: 'Wait until it has fetched the missing entries from other nodes.',
-    find: ({ repair }) => when(repair !== null, 'this agent is repairing its log')
+    find: ({ repair }) => when(repair !== null, warning('this agent is repairing its log',
+      step('Wait until it has fetched the missing entries from other nodes.')))
   },
   'disk': {
-    severity: 'warning', listedAs: 'disk-full', remedy: 'Check the disk of this node: hivemind doctor',
-    find: ({ agent }) => agent.diskNotes
+    listedAs: 'disk-full',
+    find: status => status.agent.diskNotes.map(note =>
+      note === status.agent.diskFull && !mutedAs(status, 'disk-full').includes(`node/${status.name}`)
+        ? sharedProblem('disk-full', 'node', { node: status.name, shortage: note })
+        : warning(note, step('Check the disk of this node: ', hivemind`doctor`)))
   },
   'capability-missing': {
-    severity: 'warning', listedAs: 'capability-missing',
-    remedy: 'Enable a role with that capability, or start the nodes that hold one: hivemind role list',
+    listedAs: 'capability-missing', replacesProblem: true,
     find: status => status.unmet.filter(({ role }) => !mutedAs(status, 'capability-missing').includes(`role/${role}`))
-      .map(({ role, capability }) => `role ${role} lacks ${capability}`)
+      .map(({ role, capability }) => ({
+        ...sharedProblem('capability-missing', 'role', { role, missing: [capability] }),
+        cause: `role ${role} lacks ${capability}`
+      }))
   },
   'unreachable': {
-    severity: 'warning', listedAs: 'unreachable', remedy: 'Start the nodes that are down: hivemind node list',
+    listedAs: 'unreachable',
     find (status) {
-      const { unreachable, names } = status.members
-      return when(
-        unreachable > mutedAs(status, 'unreachable').length,
-        `${unreachable} unreachable: ${names.join(', ')}`
-      )
+      const { unreachable: count, names } = status.members
+      return when(count > mutedAs(status, 'unreachable').length,
+        sharedProblem('unreachable', 'node', { count, names, hasQuorum: !hasNoQuorum(status) }))
     }
   },
   'few-voters': {
-    severity: 'warning', listedAs: 'unreachable',
-    remedy: 'Start the voters that are down (hivemind cp peers). If there are only two, add one: hivemind cp add NODE',
+    listedAs: 'unreachable',
     find (status) {
       const { voters, reachable, tolerates } = status.quorum
       const isAtRisk = !hasNoQuorum(status) && voters > 1 && (tolerates === 0 || reachable < voters)
-      return when(isAtRisk, `${reachable} of ${voters} voters, tolerates ${tolerates}`)
+      return when(isAtRisk, warning(`${reachable} of ${voters} voters, tolerates ${tolerates}`, ...voterSteps(status)))
     }
   },
   'incomplete': {
-    severity: 'warning', remedy: 'Ask on a voter.',
-    find: ({ problems, phase }) => when(phase === 'member' && problems?.complete === false, INCOMPLETE)
+    find: ({ problems, phase }) =>
+      when(phase === 'member' && problems?.complete === false, warning(INCOMPLETE, step('Ask on a voter.')))
   },
   'stale': {
-    severity: 'warning', remedy: 'Check the network between this node and the voters: hivemind doctor',
-    find: (status, { stale, ageMs }) =>
-      when(stale && !hasNoQuorum(status), `last contact with a leader ${Math.round(ageMs / 1_000)} s ago`)
+    find: (status, { stale, ageMs }) => when(stale && !hasNoQuorum(status),
+      warning(`last contact with a leader ${Math.round(ageMs / 1_000)} s ago`,
+        step('Check the network between this node and the voters: ', hivemind`doctor`)))
   }
 } satisfies Readonly<Record<string, Rule>>
 type RuleName = keyof typeof RULES
+
+/** What lets a cluster that has a quorum tolerate more failures. */
+export const voterSteps = ({ quorum: { reachable, voters } }: Status): readonly Step[] => reachable < voters
+  ? [
+      step('Start the voters that are down: ', hivemind`cp peers`, '.'),
+      step('Replace one that is lost: ', hivemind`cp replace OLD NEW`, '.')
+    ]
+  : [step('Add voters until there are three or five: ', hivemind`cp add NODE`, '.')]
+
+/** Whether fields of the status report this problem too, so that a view of both needs no line for it. */
+export const isInStatus = ({ role, type }: Identity): boolean =>
+  role === '' && Object.values<Rule>(RULES).some(rule => rule.replacesProblem && rule.listedAs === type)
+
+const adviceOf = (steps: readonly Step[]) => ({ remedy: remedyText(steps), steps })
 
 const RANKS = { critical: 0, warning: 1, info: 2 } as const
 
@@ -151,8 +175,9 @@ export function verdictOf (status: Status, age: Age): Verdict {
   const shown = problems === undefined ? [] : [...problems.worst, ...groupsOf(problems).map(({ problem }) => problem)]
   const isListed = (wanted: string | undefined): boolean =>
     shown.some(({ role, type, muted }) => role === '' && type === wanted && muted === undefined)
-  const found = (Object.entries(RULES) as Array<[RuleName, Rule]>).flatMap(([rule, { find, listedAs, ...rest }]) =>
-    find(status, age).map((text): Reason => ({ rule, ...rest, text, listed: isListed(listedAs) })))
+  const found = (Object.entries(RULES) as Array<[RuleName, Rule]>).flatMap(([rule, { find, listedAs }]) =>
+    find(status, age).flatMap(({ severity, cause: text, steps }): Reason[] =>
+      severity === 'info' ? [] : [{ rule, severity, text, ...adviceOf(steps), listed: isListed(listedAs) }]))
   const reasons = [...found, ...problems === undefined ? [] : problemReasons(problems)]
     .sort((one, other) => RANKS[one.severity] - RANKS[other.severity])
   const level = reasons[0]?.severity ?? 'ok'
@@ -175,7 +200,7 @@ function problemReasons (summary: ProblemSummary): readonly Reason[] {
   return [{
     rule: 'problems', severity: summary.critical > 0 ? 'critical' : 'warning', listed: true,
     text: `${count} ${count === 1 ? 'problem' : 'problems'}${first ? `: ${first.object}: ${first.cause}` : ''}`,
-    remedy: 'See the causes and what to do: hivemind problems'
+    ...adviceOf([step('See the causes and what to do: ', hivemind`problems`)])
   }]
 }
 

@@ -35,10 +35,13 @@ export const kindsOf = ({ kinds, protects: { reserved, privileged } }: ShippedRo
 
 /** The command that enables a shipped role; undefined for any other name. */
 export function enableCommandOf (role: string): string | undefined {
-  const enabled = SHIPPED_ROLES.find(({ companion }) => companion === role) ??
-    SHIPPED_ROLES.find(({ name }) => name === role)
-  return enabled === undefined ? undefined : `hivemind role enable ${enabled.name}`
+  const enabled = roleToEnable(role)
+  return enabled === undefined ? undefined : `hivemind role enable ${enabled}`
 }
+
+/** A companion is enabled through its main role. @returns undefined for a role that is not shipped */
+export const roleToEnable = (role: string): string | undefined =>
+  (SHIPPED_ROLES.find(({ companion }) => companion === role) ?? SHIPPED_ROLES.find(({ name }) => name === role))?.name
 
 /** @param role - the name of a shipped role; empty for the agent */
 export const declaredProblem = (role: string, type: string): DeclaredProblem | undefined =>

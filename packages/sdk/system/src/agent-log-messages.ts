@@ -3,6 +3,7 @@
  * text may come from users or programs, and is left out. So is a message that is not listed.
  */
 export const KNOWN_MESSAGES: readonly string[] = [
+  'a check of this node fails; trying again later',
   'a frame could not be sent', 'a job was postponed by a wrong clock, and is added again', 'a join request failed',
   'a leader is known', 'a node of another cluster contacted this one and is ignored',
   'a peer follows the log through this node', 'a peer reports that this node is not in the Raft configuration any more',
@@ -13,6 +14,7 @@ export const KNOWN_MESSAGES: readonly string[] = [
   'an invalid frame was ignored', 'api call', 'api call failed', 'api call interrupted', 'approved; catching up',
   'audit records do not reach syslog; they are in audit.log', 'cannot check this node for problems; trying again later',
   'cannot collect facts about this node; trying again later', 'cannot connect to a peer',
+  'cannot save the problems of this node',
   'cannot save the result of a task', 'cannot save the services of this node:', 'cannot save the state of the process:',
   'closing a dead connection', 'control plane changes:', 'deleted the code of a role, since nothing needs it any more',
   'did not close cleanly; acknowledged writes are safe', 'entries now come by Raft',

@@ -7,6 +7,7 @@ import type { DebugChange, DebugSettings } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { TraceRow } from '@hivemind/raft'
 import type { NodeProblem } from '../monitoring/finding.ts'
+import { finding } from '../monitoring/problem-types/index.ts'
 import type { Logger } from '../os/logging.ts'
 import { TraceFile } from '../runtime/trace-file.ts'
 
@@ -58,15 +59,10 @@ export class DebugSwitches {
 
   /** Report an active trace or a changed log level as a problem, so that nobody forgets to switch it off. */
   notices (node: string): readonly NodeProblem[] {
-    const notice = (type: string, period: Period | null | undefined, what: string, undo: string): NodeProblem[] =>
-      !period ? [] : [{
-        role: '', type, object: `node/${node}`, severity: 'info', since: period.since,
-        cause: `${what} until ${untilOf(period) ?? 'the agent stops'}`, remedy: `hivemind debug ${undo} --on ${node}`
-      }]
-    return [
-      ...notice('log-level-changed', this.#level, `the log level is ${this.#log.level}`, 'log-level reset'),
-      ...notice('trace-on', this.#trace?.period, 'the trace is on', 'trace off')
-    ]
+    const { level } = this.#log
+    const notice = (type: 'log-level-changed' | 'trace-on', period: Period | null | undefined): NodeProblem[] =>
+      period ? [{ ...finding(type, `node/${node}`, { node, level, until: untilOf(period) }), since: period.since }] : []
+    return [...notice('log-level-changed', this.#level), ...notice('trace-on', this.#trace?.period)]
   }
 
   close (): void {

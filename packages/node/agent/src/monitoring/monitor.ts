@@ -17,7 +17,7 @@ import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/rol
 import { replaceFileSync } from '@hivemind/system'
 import type { Wal } from '@hivemind/wal'
 import { draftOf } from '../calls/drafts.ts'
-import { problemsForCaller, WITH_STEPS } from '../compat.ts'
+import { problemsForCaller, WITH_STEPS, withoutDebugSwitches } from '../compat.ts'
 import type { RefusedCopy } from '../copies/copy-guard.ts'
 import type { Rollback } from '../copies/disk-stamp.ts'
 import { WRITE_MS } from '../secrets/writes.ts'
@@ -29,12 +29,14 @@ import { evidenceFindings } from './evidence/evidence-findings.ts'
 import { OwnEvidence, type RoleStatus } from './evidence/own-evidence.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { HostWatch, type HostWatchOptions } from './host/host-watch.ts'
+import { type Checks, findingsOf, Readings } from './host/readings.ts'
 import { isOfDisabledRole, mayReport, mergeProblems, type Report } from './merge.ts'
 import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
 import {
   cutOffFindings, type HttpsState, nodeFindings, openFileFindings, processFindings, relayFindings
 } from './node-findings.ts'
 import { encodeProblems } from './problem-fact.ts'
+import { finding } from './problem-types/index.ts'
 import { DroppedEntries, oldLogFindings, splitFindings } from './recovery-findings.ts'
 import { RecoveryKeyCheck } from './recovery-key-findings.ts'
 import { VoterRecords } from './voter-records.ts'
@@ -60,6 +62,8 @@ interface MonitorOptions extends HostWatchOptions {
 }
 
 const CHECK_MS = 5_000
+/** The result of a check that takes longer counts in a later round. */
+const RESULT_MS = 3_000
 /** The next voter is asked when the one before has not answered by then. */
 const HEDGE_MS = 250
 /** Time for the roles to start, and to find their problems again. */
@@ -67,8 +71,6 @@ const RESTORED_MS = 30_000
 const VOTER_MS = 3_000
 const LIMITS_FILE = '/proc/self/limits'
 const PROBLEMS_FACT = 'problems'
-/** Types of notices, which end with the agent. */
-const NOTICES: ReadonlySet<string> = new Set(['log-level-changed', 'trace-on'])
 /** Where the HTTPS port listens; absent while it is closed. */
 const HTTPS_FACT = 'https'
 /** The size of one frame of an answer: characters of metrics, or a number of problems. */
@@ -82,6 +84,7 @@ export class Monitor {
   readonly #evidence: OwnEvidence
   readonly #dropped: DroppedEntries
   readonly #host: HostWatch
+  readonly #readings: Readings
   readonly #recoveryKey = new RecoveryKeyCheck()
   readonly #muteIndex = new MuteIndex()
   readonly #limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, 'utf8') : ''
@@ -100,6 +103,7 @@ export class Monitor {
       findings: async () => [...await options.roleReports()?.findings() ?? [], ...this.#clusterFindings()]
     })
     this.#host = new HostWatch(options)
+    this.#readings = new Readings(this.#checks(), options.log)
     const known = async (): Promise<readonly ClusterProblem[]> => await this.knownProblems()
     options.calls.handle('problems', async function * (input) {
       yield * chunksOf(problemsForCaller(await known(), input), CHUNK.problems)
@@ -121,9 +125,11 @@ export class Monitor {
    * facts of a new process replace all earlier ones.
    */
   async #restore (fact: Uint8Array): Promise<void> {
-    this.#options.runtime.feed({ type: 'publish', facts: [{ key: PROBLEMS_FACT, value: fact }] })
+    const { kernel, runtime } = this.#options
+    runtime.feed({ type: 'publish', facts: [{ key: PROBLEMS_FACT, value: fact }] })
     this.#published = { ...this.#published, problems: '' }
-    this.#own = (await import('./problem-decoding.ts')).decodeProblems(fact).filter(({ type }) => !NOTICES.has(type))
+    const { decodeProblems } = await import('./problem-decoding.ts')
+    this.#own = withoutDebugSwitches(decodeProblems(fact, kernel.name, runtime.wallClock.now()))
     this.#ofNode.restore(this.#own, performance.now() + RESTORED_MS)
   }
 
@@ -151,7 +157,8 @@ export class Monitor {
     ]
     for (const { id, name } of this.knowsAll ? [...kernel.control.members.values()] : []) {
       const fact = id === kernel.self || isUnreachable(kernel.control, id) ? undefined : this.#fact(id, PROBLEMS_FACT)
-      const problems = fact === undefined ? [] : (await import('./problem-decoding.ts')).decodeProblems(fact)
+      if (fact === undefined) continue
+      const problems = (await import('./problem-decoding.ts')).decodeProblems(fact, name, runtime.wallClock.now())
       reports.push({ node: name, problems: problems.filter(problem => mayReport(kernel.control, id, problem)) })
     }
     const merged = mergeProblems(reports).filter(problem => !isOfDisabledRole(kernel.control, problem))
@@ -228,21 +235,9 @@ export class Monitor {
 
   #clusterFindings (): readonly Finding[] {
     const { kernel } = this.#options
-    const noQuorum: readonly Finding[] = !isDegraded(kernel)
-      ? []
-      : [
-          {
-            role: '',
-            type: 'no-quorum',
-            object: 'cluster',
-            severity: 'critical',
-            cause: degradedReason(kernel),
-            remedy: shutOutReporter(kernel) !== null
-              ? `If this node may return, run on a voter: hivemind join-request approve ${kernel.name}`
-              : 'Start the voters that are down: hivemind cp peers. If they are lost for good, stop the agent of ' +
-                'a survivor (hivemind agent stop), and run there: hivemind recover plan DATA_DIRECTORY'
-          }
-        ]
+    const noQuorum = !isDegraded(kernel) ? [] : [finding('no-quorum', 'cluster', {
+      reason: degradedReason(kernel), node: kernel.name, isShutOut: shutOutReporter(kernel) !== null
+    })]
     const ofLog = this.knowsAll
       ? [...clusterFindings(kernel.control), ...this.#recoveryKey.findings(kernel.control)]
       : []
@@ -252,33 +247,48 @@ export class Monitor {
     return [...noQuorum, ...oldLogFindings(kernel), ...ofLog, ...unconfirmed]
   }
 
-  async #check (): Promise<void> {
-    const { kernel, runtime, wal, roleReports, history, https, refusedCopies, rollback, log, dataDirectory } =
-      this.#options
-    try {
-      this.#checkCluster()
+  #checks (): Checks {
+    const { kernel, wal, roleReports, history, https, refusedCopies, rollback, dataDirectory } = this.#options
+    return {
       // The host watch reports a directory that cannot be read.
-      const diskFull = wal.full()?.message ?? await diskShortage(dataDirectory).catch(() => null)
-      const findings = [
-        ...nodeFindings(kernel.name, diskFull, https()), ...processFindings(kernel), ...relayFindings(kernel),
-        ...cutOffFindings(kernel), ...splitFindings(kernel), ...rollbackFindings(kernel.name, rollback()),
-        ...copyFindings(kernel.control, refusedCopies(), performance.now()), ...this.#host.findings(),
-        ...this.knowsAll ? openFileFindings(kernel.name, kernel.control.members.size, this.#limits) : [],
-        ...await this.#dropped.findings(), ...await roleReports()?.findings() ?? []
-      ]
-      this.#ofNode.end(finding => isOfDisabledRole(kernel.control, finding))
+      'the disk': async () =>
+        nodeFindings(kernel.name, wal.full()?.message ?? await diskShortage(dataDirectory).catch(() => null), null),
+      'the HTTPS port': () => nodeFindings(kernel.name, null, https()),
+      'the processes': () => processFindings(kernel),
+      'the log': () => [...relayFindings(kernel), ...cutOffFindings(kernel), ...splitFindings(kernel)],
+      'copies of disks': () => [
+        ...rollbackFindings(kernel.name, rollback()),
+        ...copyFindings(kernel.control, refusedCopies(), performance.now())
+      ],
+      'open files': () => this.knowsAll ? openFileFindings(kernel.name, kernel.control.members.size, this.#limits) : [],
+      'archived logs': async () => await this.#dropped.findings(),
+      'the roles': async () => await roleReports()?.findings() ?? [],
+      // These findings are not this node's, so only a failure to get them is published.
+      'the cluster': async () => {
+        this.#checkCluster()
+        if (this.knowsAll) await this.#recoveryKey.refresh(kernel.control, history())
+        return []
+      }
+    }
+  }
+
+  async #check (): Promise<void> {
+    const { kernel, runtime, log } = this.#options
+    try {
+      await this.#readings.refresh(RESULT_MS)
+      const findings = findingsOf(kernel.name, [...this.#readings.latest(), ...this.#host.readings()])
+      this.#ofNode.end(one => isOfDisabledRole(kernel.control, one))
       this.#own = this.#ofNode.update(findings, performance.now(), runtime.wallClock.now())
       this.#informedChecks = this.knowsAll ? this.#informedChecks + 1 : 0
-      if (this.knowsAll && this.#timer !== null) void this.records.record(await this.knownProblems(), this.#isInformed)
       this.#publish()
       this.#evidence.noteFailures(this.#own)
-      if (this.knowsAll) await this.#recoveryKey.refresh(kernel.control, history())
+      if (this.knowsAll && this.#timer !== null) void this.records.record(await this.knownProblems(), this.#isInformed)
       await this.#removeEndedMutes()
     } catch (error) { log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later') }
   }
 
   #publish (): void {
-    const { kernel, runtime, https, dataDirectory } = this.#options
+    const { kernel, runtime, https, dataDirectory, log } = this.#options
     const [own, port] = [this.#withNotices(), https()]
     const now = { problems: JSON.stringify(own), https: port?.problem === '' ? port.listen : '' }
     if (now.problems === this.#published.problems && now.https === this.#published.https) return
@@ -293,7 +303,10 @@ export class Monitor {
         { key: HTTPS_FACT, value: listen }
       ]
     })
-    saveProblems(dataDirectory, problems)
+    try {
+      // Debug switches end with the agent, so their notices are not saved.
+      saveProblems(dataDirectory, this.#own.length === 0 ? null : encodeProblems(kernel.name, this.#own))
+    } catch (error) { log.warn({ error: String(error) }, 'cannot save the problems of this node') }
   }
 
   /** Voters with an open connection come first. @returns null when none answers in time */

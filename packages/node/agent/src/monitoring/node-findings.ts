@@ -11,16 +11,10 @@ import { finding } from './problem-types/index.ts'
 export interface HttpsState { readonly listen: string, readonly certificate: string, readonly problem: string }
 
 export function nodeFindings (node: string, diskFull: string | null, https: HttpsState | null): readonly Finding[] {
-  const about = { role: '', object: `node/${node}` }
+  const object = `node/${node}` as const
   return [
-    ...diskFull === null ? [] : [{
-      ...about, type: 'disk-full', severity: 'critical', cause: diskFull,
-      remedy: `Free some space on ${node}. The agent goes on by itself.`
-    } as const],
-    ...https === null || https.problem === '' ? [] : [{
-      ...about, type: 'https-closed', severity: 'warning', cause: `the HTTPS port is closed: ${https.problem}`,
-      remedy: `On ${node}, choose another address or certificate: hivemind agent https on OPTIONS`
-    } as const]
+    ...diskFull === null ? [] : [finding('disk-full', object, { node, shortage: diskFull })],
+    ...https === null || https.problem === '' ? [] : [finding('https-closed', object, { node, why: https.problem })]
   ]
 }
 
@@ -31,21 +25,13 @@ const OTHER_FILES = 256
 export function openFileFindings (node: string, members: number, limits: string): readonly Finding[] {
   const allowed = Number(/^Max open files\s+(\d+)/m.exec(limits)?.[1] ?? Infinity)
   const needed = members * LIMITS.connectionsPerMember + OTHER_FILES
-  return allowed >= needed ? [] : [{
-    role: '', type: 'open-files', object: `node/${node}`, severity: 'warning',
-    cause: `${node} may open ${allowed} files, and needs up to ${needed} for connections to ${members} members`,
-    remedy: `Raise the hard limit on ${node} (LimitNOFILE of its unit, or ulimit -Hn), and restart its agent`
-  }]
+  return allowed >= needed ? [] : [finding('open-files', `node/${node}`, { node, allowed, needed, members })]
 }
 
 /** A forged log was sent to this node. */
 export function relayFindings (kernel: Kernel): readonly Finding[] {
-  const relays = forgingRelays(kernel).join(', ')
-  return relays === '' ? [] : [{
-    role: '', type: 'log-forged', object: `node/${kernel.name}`, severity: 'critical', afterMs: 0,
-    cause: `${kernel.name} got a log from ${relays} that no voter signed, and did not use it`,
-    remedy: 'One of these nodes, or a relay behind it, runs a changed program. Find it, then: hivemind node remove NODE'
-  }]
+  const relays = forgingRelays(kernel)
+  return relays.length === 0 ? [] : [finding('log-forged', `node/${kernel.name}`, { node: kernel.name, relays })]
 }
 
 /** This node gets the log through another one, and cannot send requests to the leader. */
@@ -61,10 +47,7 @@ export function processFindings ({ control, feed, self }: Kernel): readonly Find
   const facts = factsOf(feed, self)?.facts ?? new Map<string, Uint8Array>()
   return childrenOf(control, self).flatMap(({ id, kind, name }): readonly Finding[] => {
     const status = kind === PROCESS ? readStatus(facts, id) : null
-    return status?.state !== 'FAILED' ? [] : [{
-      role: '', type: 'process-failed', object: `process/${name}`, severity: 'critical',
-      cause: `process ${name} has failed: ${status.problem}`,
-      remedy: `Read its output (hivemind process logs ${name}). Then: hivemind process start ${name}`
-    }]
+    if (status?.state !== 'FAILED') return []
+    return [finding('process-failed', `process/${name}`, { name, why: status.problem })]
   })
 }

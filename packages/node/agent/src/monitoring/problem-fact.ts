@@ -6,6 +6,7 @@
  */
 import { brotliCompressSync, constants } from 'node:zlib'
 import { byUrgency, type NodeProblem } from './finding.ts'
+import { finding } from './problem-types/index.ts'
 
 const FACT_BYTES_MAX = 4 * 1024
 export const PROBLEMS_MAX = 200
@@ -16,12 +17,11 @@ export const TEXT_BYTES_MAX = 256 * 1024
 export function encodeProblems (node: string, problems: readonly NodeProblem[]): Uint8Array {
   const sorted = problems.toSorted(byUrgency)
   for (let count = Math.min(sorted.length, PROBLEMS_MAX - 1); ; count = Math.floor(count * 0.75)) {
-    const next = sorted[count]
-    const text = Buffer.from(JSON.stringify([...sorted.slice(0, count), ...next === undefined ? [] : [{
-      role: '', type: 'more-problems', object: `node/${node}`, severity: next.severity, since: next.since,
-      cause: `node ${node} has ${sorted.length - count} more problems than are listed`,
-      remedy: 'Repair the listed ones. The lists of the roles show all.'
-    } satisfies NodeProblem]]))
+    const more = sorted.slice(count, count + 1).map(({ severity, since }): NodeProblem => ({
+      ...finding('more-problems', `node/${node}`, { owner: `node ${node}`, count: sorted.length - count, severity }),
+      since
+    }))
+    const text = Buffer.from(JSON.stringify([...sorted.slice(0, count), ...more]))
     const bytes = brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } })
     if (bytes.length <= FACT_BYTES_MAX && text.length <= TEXT_BYTES_MAX) return new Uint8Array(bytes)
   }

@@ -6,6 +6,7 @@ import { dissentingMember, isDegraded, type Kernel, returnedNodes } from '@hivem
 import type { Wal } from '@hivemind/wal'
 import type { AgentContext } from '../runtime/runtime.ts'
 import type { Finding } from './finding.ts'
+import { finding } from './problem-types/index.ts'
 
 /** In an archive: the entries that the cluster's log lacks, and their number, once the logs have been compared. */
 export const DROPPED_FILE = 'dropped.ndjson'
@@ -14,25 +15,21 @@ export const COMPARED_FILE = 'dropped.count'
 /** Nodes that do not follow the present voters: this one, or connected ones if this one leads or votes. */
 export function oldLogFindings (kernel: Kernel): readonly Finding[] {
   const { control, otherLineages, evictionNotice, open, self } = kernel
-  const finding = (stuck: NodeId, recovered: NodeId, cause: string): Finding => {
+  const oldLog = (stuck: NodeId, recovered: NodeId, witness: string | null): Finding => {
     const name = control.members.get(stuck)?.name ?? stuck
     const [address = 'ADDRESS'] = control.members.get(recovered)?.addresses ?? []
-    return {
-      role: '', type: 'old-log', object: `node/${name}`, severity: 'warning',
-      cause: `${name} has the log from before a recovery${cause}`,
-      remedy: `If you recovered the cluster, run on ${name}: hivemind agent start --peer ${address}`
-    }
+    return finding('old-log', `node/${name}`, { node: name, witness, address })
   }
   const peers = [...otherLineages].filter(([id]) => open.has(id))
   if (control.voters.includes(self) && !isDegraded(kernel))
     return peers
       .filter(([, lineage]) => lineage < control.lineage)
-      .map(([id]) => finding(id, self, ', and does not follow'))
+      .map(([id]) => oldLog(id, self, null))
   if (!isDegraded(kernel)) return []
   const reporter = evictionNotice?.code === 'HIVE_EPOCH_STALE' ? evictionNotice.from : undefined
   const from = peers.find(([, lineage]) => lineage > control.lineage)?.[0] ?? reporter
   if (from === undefined) return unknownVoterFindings(kernel)
-  return [finding(self, from, `, says ${control.members.get(from)?.name ?? from}, which is no voter in that log`)]
+  return [oldLog(self, from, control.members.get(from)?.name ?? from)]
 }
 
 /**
@@ -42,12 +39,9 @@ export function oldLogFindings (kernel: Kernel): readonly Finding[] {
 function unknownVoterFindings ({ control, doubtedPeers, vouchedPeers, open, name }: Kernel): readonly Finding[] {
   const id = [...doubtedPeers].find(id => open.has(id) && !vouchedPeers.has(id))
   const member = id === undefined ? undefined : control.members.get(id)
-  return member === undefined ? [] : [{
-    role: '', type: 'unknown-voters', object: `node/${name}`, severity: 'warning',
-    cause: `${member.name} reports other voters than ${name} knows, and is not believed alone`,
-    remedy: `If you changed the voters while ${name} was away, run there: hivemind agent start --peer ` +
-      (member.addresses[0] ?? 'ADDRESS')
-  }]
+  if (member === undefined) return []
+  const [address = 'ADDRESS'] = member.addresses
+  return [finding('unknown-voters', `node/${name}`, { node: name, witness: member.name, address })]
 }
 
 /**
@@ -56,23 +50,13 @@ function unknownVoterFindings ({ control, doubtedPeers, vouchedPeers, open, name
  */
 export function splitFindings (kernel: Kernel): readonly Finding[] {
   const { name, control } = kernel
-  const about = { role: '', type: 'split-cluster', object: `node/${name}`, severity: 'critical' } as const
   const dissenter = dissentingMember(kernel)
   if (dissenter !== null) {
-    const other = control.members.get(dissenter)?.name ?? dissenter
-    return [{
-      ...about, afterMs: 0,
-      cause: `${other} says that the cluster went on without ${name}, and is not believed alone; what is written here ` +
-        'may be lost',
-      remedy: `On ${other}, run: hivemind epoch show. If it was recovered, run on ${name}: hivemind agent stop`
-    }]
+    const witness = control.members.get(dissenter)?.name ?? dissenter
+    return [finding('split-cluster', `node/${name}`, { node: name, witness }, { afterMs: 0 })]
   }
-  const returned = returnedNodes(kernel).join(', ')
-  return returned === '' ? [] : [{
-    ...about,
-    cause: `nodes that a recovery removed run with the old log, and may accept writes as a second cluster: ${returned}`,
-    remedy: `On ${returned}: hivemind agent stop. Keep the data directories if you need what was written there`
-  }]
+  const returned = returnedNodes(kernel)
+  return returned.length === 0 ? [] : [finding('split-cluster', `node/${name}`, { returned })]
 }
 
 /** The archives of this node that have entries which the cluster's log lacks. They change only between two starts. */
@@ -91,12 +75,9 @@ export class DroppedEntries {
     if (kernel.phase !== 'member' || (this.#archives === null && isDegraded(kernel))) return []
     this.#archives ??= this.#compare()
     const found = (await this.#archives).filter(({ file }) => existsSync(file))
-    return found.length === 0 ? [] : [{
-      role: '', type: 'entries-dropped', object: `node/${kernel.name}`, severity: 'warning', afterMs: 0,
-      cause: `${kernel.name} gave up ${found.reduce((sum, { count }) => sum + count, 0)} entries that the cluster's ` +
-        'log lacks; they may have been acknowledged',
-      remedy: `Repeat the changes that you need, then move away or delete ${found.map(({ file }) => file).join(' and ')}`
-    }]
+    return found.length === 0 ? [] : [finding('entries-dropped', `node/${kernel.name}`, {
+      node: kernel.name, count: found.reduce((sum, { count }) => sum + count, 0), files: found.map(({ file }) => file)
+    })]
   }
 
   async #compare (): Promise<ReadonlyArray<{ readonly file: string, readonly count: number }>> {

@@ -7,12 +7,9 @@ import { type Control, presentSecretKey, unseenKeyClaim } from '@hivemind/contro
 import { wasMadeUnseen } from '../compat.ts'
 import type { HistorySource } from '../history/history.ts'
 import type { Finding } from './finding.ts'
+import { finding } from './problem-types/index.ts'
 
-const UNSEEN: Finding = {
-  role: '', type: 'recovery-key-unseen', object: 'secrets', severity: 'warning', afterMs: 0,
-  cause: 'the key of the secrets is not the one that hivemind init showed, so you may have no recovery key for a backup',
-  remedy: 'Run hivemind secret rotate, keep the recovery key that it shows, and save a new backup'
-}
+const UNSEEN = finding('recovery-key-unseen', 'secrets', {})
 const INDEX_WAIT_MS = 1_000
 
 export class RecoveryKeyCheck {

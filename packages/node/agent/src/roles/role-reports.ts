@@ -9,6 +9,9 @@ import {
   LIST_METRICS, LIST_PROBLEMS, oneLine, parseMetrics, parseProblems, type RoleMetrics
 } from '@hivemind/role/protocol'
 import type { Finding } from '../monitoring/finding.ts'
+import { validEntries } from '../monitoring/problem-decoding.ts'
+import { finding } from '../monitoring/problem-types/index.ts'
+import type { RecentUpdate, RoleFault } from '../monitoring/problem-types/roles.ts'
 import { VERSION } from '../version.ts'
 import { changedParts } from './code/manifest-changes.ts'
 import { type CrashLoop, withCrashLoop } from './footprint/program-exits.ts'
@@ -25,6 +28,7 @@ export interface ReportingRole {
 const ANSWER_MS = 2_000
 /** A busy role answers late, so it takes longer until its silence is a problem. */
 const SILENT_MS = 60_000
+const EXCERPT_MAX = 340
 
 export class RoleReports {
   readonly #node: string
@@ -55,8 +59,8 @@ export class RoleReports {
       // A role that reports its own outage knows better what the exits of its program mean.
       const isExplained = reported.some(({ object, severity }) => object === `role/${name}` && severity === 'critical')
       const status = withCrashLoop(role.localStatus(), isExplained ? null : this.#crashLoopOf(name))
-      const own = roleFindings(name, this.#node, status, role.keepsExiting)
-        .map(finding => withRecentUpdate(finding, this.#control().roles.get(name), Date.now()))
+      const update = recentUpdate(this.#control().roles.get(name), Date.now())
+      const own = roleFindings(name, this.#node, status, role.keepsExiting, update)
       const upgrade = upgradeFindings(this.#control(), name, role.manifest)
       const loop = loopFindings(name, this.#node, role.writeLoop)
       return [...own.length > 0 ? own : failure, ...loop, ...upgrade, ...reported]
@@ -65,18 +69,18 @@ export class RoleReports {
 
   /** @returns why the role did not tell its problems */
   async #refresh (name: string, role: ReportingRole): Promise<readonly Finding[]> {
+    const unknown = (why: string, afterMs?: number): Finding =>
+      finding('problems-unknown', `role/${name}`, { role: name, node: this.#node, why: excerpt(why) }, { afterMs })
     try {
       const answer = await role.ask(LIST_PROBLEMS, null, true, ANSWER_MS)
-      if (answer !== null) this.#reported.set(role, parseProblems(answer).map(problem => ({ ...problem, role: name })))
-      return []
+      if (answer === null) return []
+      const { valid, invalid } = validEntries(answer, parseProblems)
+      this.#reported.set(role, valid.map(problem => ({ ...problem, role: name })))
+      return invalid.slice(0, 1).map(entry => unknown(String(Object(entry).unknown ?? 'one of them cannot be read')))
     } catch (error) {
       const code = error instanceof HivemindError ? error.code : ''
-      return code === 'HIVE_ROLE_ELSEWHERE' || code === 'HIVE_ROLE_ENDED' ? [] : [{
-        role: '', type: 'problems-unknown', object: `role/${name}`, severity: 'warning',
-        cause: oneLine(`role ${name} does not tell its problems: ${(error as Error).message}`),
-        remedy: `See hivemind role logs ${name} --on ${this.#node}`,
-        ...code === 'HIVE_ROLE_DECLINED' ? {} : { afterMs: SILENT_MS }
-      }]
+      if (code === 'HIVE_ROLE_ELSEWHERE' || code === 'HIVE_ROLE_ENDED') return []
+      return [unknown((error as Error).message, code === 'HIVE_ROLE_DECLINED' ? undefined : SILENT_MS)]
     }
   }
 
@@ -87,51 +91,37 @@ export class RoleReports {
   }
 }
 
-/** Some roles start programs or fetch files before they are ready. */
-const NOT_READY_MS = 120_000
+/** A role's own text, which leaves room for the rest of a cause. */
+const excerpt = (text: string): string => oneLine(text, EXCERPT_MAX)
 
 /** The faults that the agent sees in a role: it cannot start, keeps exiting, stalls, fails, or does not get ready. */
 export function roleFindings (
-  role: string, node: string, status: LocalRoleStatus, keepsExiting = false
+  role: string, node: string, status: LocalRoleStatus, keepsExiting = false, update: RecentUpdate | null = null
 ): readonly Finding[] {
   const { state, problem, crashes, lastEnd, report, missingPackages = [] } = status
-  const install = missingPackages.length === 0 ? '' : `Install ${missingPackages.join(' ')} on ${node}. `
-  const remedy = `${install}See hivemind role doctor ${role} and hivemind role logs ${role} --on ${node}`
-  const found = (type: string, severity: Finding['severity'], cause: string): Finding =>
-    ({ role: '', type, object: `role/${role}`, severity, cause: oneLine(`role ${role} ${cause}`), remedy })
-  if (state === 'refused') return [found('role-failing', 'critical', `cannot start: ${problem}`)]
+  const found = (fault: RoleFault['fault'], why: string, afterMs?: number): Finding =>
+    finding(fault === 'late' ? 'role-not-ready' : 'role-failing', `role/${role}`,
+      { role, node, fault, why: excerpt(why), missingPackages, update }, { afterMs })
+  if (state === 'refused') return [found('refused', problem)]
   if (crashes > 0 && (state === 'waiting' || state === 'starting' || (keepsExiting && state === 'ready')))
-    return [found('role-failing', 'critical', `keeps exiting: ${lastEnd}`)]
+    return [found('exits', lastEnd)]
   if (state === 'suspended' || state === 'stopping') return []
-  if (status.stalled === true) {
-    const restart = `Find what it waits for (hivemind role logs ${role} --on ${node}). Then: hivemind role restart ${role} --on ${node}`
-    return [{ ...found('role-failing', 'warning', `hangs: ${problem}`), remedy: restart, afterMs: 0 }]
-  }
-  if (problem !== '') return [found('role-failing', 'warning', `fails: ${problem}`)]
-  if (state !== 'working' && state !== 'starting') return []
-  const notReady = found('role-not-ready', 'warning', `does not become ready${report === '' ? '' : `: ${report}`}`)
-  return [{ ...notReady, afterMs: NOT_READY_MS }]
+  if (status.stalled === true) return [found('hangs', problem, 0)]
+  if (problem !== '') return [found('fails', problem)]
+  return state === 'working' || state === 'starting' ? [found('late', report)] : []
 }
 
 const RECENT_MS = 24 * 3_600_000
 
 /** An update ends when the new code is ready, so it misses a fault that shows later. */
-export function withRecentUpdate (finding: Finding, role: Role | undefined, nowMs: number): Finding {
-  if (role?.previous === undefined || role.update !== undefined || nowMs - role.changedAt > RECENT_MS) return finding
-  const { id, version, previous } = role
-  return {
-    ...finding, cause: oneLine(`${finding.cause} (after its update from ${previous.version} to ${version})`),
-    remedy: `${finding.remedy}. If the update is the cause, go back: hivemind role update ${id} --rollback`
-  }
+export function recentUpdate (role: Role | undefined, nowMs: number): RecentUpdate | null {
+  if (role?.previous === undefined || role.update !== undefined || nowMs - role.changedAt > RECENT_MS) return null
+  return { from: role.previous.version, to: role.version }
 }
 
 /** @param loop - how the role writes without end; empty if it does not */
-export const loopFindings = (role: string, node: string, loop: string): readonly Finding[] => loop === '' ? [] : [{
-  role: '', type: 'role-looping', object: `role/${role}`, severity: 'warning', afterMs: 0,
-  cause: oneLine(`role ${role} writes to the log without end: ${loop}`),
-  remedy: `See what it writes (hivemind log search --actor role:${role}@${node}). Correct its code, so that it writes ` +
-    `only what differs, and roll that out: hivemind role update ${role} SOURCE`
-}]
+export const loopFindings = (role: string, node: string, loop: string): readonly Finding[] =>
+  loop === '' ? [] : [finding('role-looping', `role/${role}`, { role, node, loop: excerpt(loop) })]
 
 /**
  * A shipped role that the log still has from an earlier release, although every node runs this one. An operator may
@@ -146,9 +136,6 @@ export function upgradeFindings (
   if (role === undefined || role.update !== undefined || loaded === null) return []
   const isOld = shippedRoleOf(name, role.source) !== undefined &&
     changedParts(loaded, role).some(part => part !== 'config')
-  return !isOld || [...members.values()].some(({ version }) => version !== VERSION) ? [] : [{
-    role: '', type: 'upgrade-unfinished', object: `role/${name}`, severity: 'info',
-    cause: `every node runs ${VERSION}, and role ${name} cannot use all that is new in it yet`,
-    remedy: 'When you no longer want to go back to the release before, run: hivemind upgrade finish'
-  }]
+  if (!isOld || [...members.values()].some(({ version }) => version !== VERSION)) return []
+  return [finding('upgrade-unfinished', `role/${name}`, { role: name, version: VERSION })]
 }

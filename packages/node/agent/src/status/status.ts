@@ -104,7 +104,8 @@ function agentOf (facts: AgentStatus): Status['agent'] {
     tickMs, rssBytes, logBytes, eventLoopDelayMs,
     clockStep: clockStep === null ? null
       : { at: timeText(clockStep.at), byMs: Math.round(clockStep.byMs), used: clockStep.used },
-    diskNotes: diskFull === null ? [...diskNotes] : [...diskNotes, diskFull]
+    diskNotes: diskFull === null ? [...diskNotes] : [...diskNotes, diskFull],
+    ...diskFull !== null && { diskFull }
   }
 }
 

@@ -5,6 +5,7 @@
 
 import { statfs } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
+import { SPACE_MIN_BYTES } from '@hivemind/api/health'
 import type { ErrorDetails } from '@hivemind/base'
 import type { NodeView, Request } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'
@@ -16,9 +17,6 @@ export function diskFullError (request: Request, wal: Pick<Wal, 'full'>, view: (
   const { leader, self } = view()
   return leader === null || leader.id === self ? full.details : null
 }
-
-/** A file system refuses writes while it still counts a few free blocks. */
-const SPACE_MIN_BYTES = 256 * 1024
 
 /**
  * The log writes into space that it has reserved, so it notices a full disk long after the roles do.

@@ -26,6 +26,7 @@ const clusterWith = (b: Readonly<Record<string, unknown>>) => ({
 for (const [title, ofA, ofB, b, expected] of [
   ['nodes that work are confirmed', WORKS, WORKS, {}, []],
   ['a node that starts is unconfirmed', WORKS, STARTS, {}, ['node/b']],
+  ['evidence that cannot be read is not complete', WORKS, { ...WORKS, isUnreadable: true }, {}, ['node/b']],
   ['a drained node owes nothing', WORKS, STARTS, { drainedIndex: 5 }, []],
   ['a holder that has not reported is missed', WORKS, null, {}, ['cluster']],
   ['a node of 0.1.3 owes nothing', WORKS, null, { version: '0.1.3' }, []],
@@ -44,7 +45,7 @@ t.test('the fact of another node is read without what is invalid in it', async t
   const read = (value: Uint8Array | null) => decodeEvidence([{ key: EVIDENCE_FACT, seq: 1, value }])
   for (const one of [WORKS, STARTS, behind(9)]) t.strictSame(read(encodeEvidence(one)), one)
   for (const text of ['{', 'null', '{"waitsFor":[],"behind":{}}', '{"waitsFor":"","behind":{"nginx":"9"}}'])
-    t.strictSame(read(Buffer.from(text)), WORKS)
+    t.strictSame(read(Buffer.from(text)), { ...WORKS, isUnreadable: true })
   t.equal(read(encodeEvidence({ ...WORKS, waitsFor: 'a\nb' })).waitsFor, 'a b')
 })
 

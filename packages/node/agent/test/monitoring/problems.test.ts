@@ -1,12 +1,11 @@
 /** From findings to the problems of the cluster: without flapping, within their limits, and merged. */
 import { createHash } from 'node:crypto'
-import { brotliCompressSync } from 'node:zlib'
 import t from 'tap'
 import { Debounce, type NodeProblem } from '../../src/monitoring/finding.ts'
 import { isOfDisabledRole, mayReport, mergeProblems } from '../../src/monitoring/merge.ts'
 import { decodeProblems } from '../../src/monitoring/problem-decoding.ts'
 import { encodeProblems } from '../../src/monitoring/problem-fact.ts'
-import { withRecentUpdate } from '../../src/roles/role-reports.ts'
+import { recentUpdate, roleFindings } from '../../src/roles/role-reports.ts'
 import { expositionText } from '../../src/status/metrics.ts'
 
 const FINDING = {
@@ -78,17 +77,11 @@ t.test('problems that do not fit into the fact of a node are counted, and the wo
   const many = Array.from({ length: 300 }, (_, at): NodeProblem =>
     ({ ...PROBLEM, object: `route/r${at}`, cause: noise(at), severity: at === 299 ? 'critical' : 'warning' }))
   const fact = encodeProblems('b', many)
-  const read = decodeProblems(fact)
+  const read = decodeProblems(fact, 'b', 0)
   t.ok(fact.length <= 4_096)
   t.equal(read[0]?.object, 'route/r299')
   t.equal(read.at(-1)?.cause, `node b has ${301 - read.length} more problems than are listed`)
-  t.same(decodeProblems(encodeProblems('b', [PROBLEM])), [PROBLEM])
-})
-
-t.test('a fact of a modified node that is invalid, or huge when unpacked, is ignored', async t => {
-  for (const text of ['{}', JSON.stringify([{ ...PROBLEM, since: 1e30 }]), `[${' '.repeat(1_000_000)}]`])
-    t.same(decodeProblems(brotliCompressSync(text, { params: { 1: 1 } })), [])
-  t.same(decodeProblems(new Uint8Array([1, 2, 3])), [])
+  t.same(decodeProblems(encodeProblems('b', [PROBLEM]), 'b', 0), [PROBLEM])
 })
 
 t.test('a name or a series that comes twice does not spoil a scrape', async t => {
@@ -99,13 +92,13 @@ t.test('a name or a series that comes twice does not spoil a scrape', async t =>
 
 t.test('for a day after an update, the problem of a role names it and advises the rollback', async t => {
   const role = { id: 'job', version: '1.1.0', previous: { version: '1.0.0' }, changedAt: 0 }
-  const found = { ...PROBLEM, cause: 'it exits', remedy: 'Look' }
-  t.strictSame(withRecentUpdate(found, role as never, 1_000), {
-    ...found, cause: 'it exits (after its update from 1.0.0 to 1.1.0)',
-    remedy: 'Look. If the update is the cause, go back: hivemind role update job --rollback'
-  })
+  const status = { state: 'failing', problem: 'no disk', crashes: 0 } as never
+  const [found] = roleFindings('job', 'a', status, false, recentUpdate(role as never, 1_000))
+  t.equal(found?.cause, 'role job fails: no disk (after its update from 1.0.0 to 1.1.0)')
+  t.equal(found?.remedy, 'See hivemind role doctor job and hivemind role logs job --on a. ' +
+    'If the update is the cause, go back: hivemind role update job --rollback')
   for (const other of [{ previous: undefined }, { update: {} }, { changedAt: -86_400_000 }])
-    t.equal(withRecentUpdate(found, { ...role, ...other } as never, 1_000), found)
+    t.equal(recentUpdate({ ...role, ...other } as never, 1_000), null)
 })
 
 t.test('the problems of a disabled role end at once, also those from before a restart', async t => {

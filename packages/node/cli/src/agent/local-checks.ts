@@ -1,11 +1,14 @@
 /** The checks of a data directory and its process, for `doctor` and `debug bundle`. They need no running agent. */
 import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { reserveOf, SPACE_MIN_BYTES, sharedProblem } from '@hivemind/api/health'
 import { formatSize, HivemindError } from '@hivemind/base'
 import { type Check, type CheckRow, check } from '@hivemind/command/health'
 import { lastError, readSettings, runningPid } from '@hivemind/command/local-agent'
 
+/** Scripts rely on `doctor` failing below this, whatever the size of the disk. */
 const FREE_DISK_MIN = 512 * 1024 * 1024
+
 /** Check the data directory and the agent process. */
 export function localChecks (dataDir: string): Check[] {
   if (!existsSync(dataDir))
@@ -83,16 +86,17 @@ function identityCheck (dataDir: string): CheckRow[] {
 }
 
 function diskCheck (dataDir: string): CheckRow[] {
-  const { bavail, bsize } = statfsSync(dataDir)
-  const free = bavail * bsize
-  return [
-    [
-      'disk',
-      free >= FREE_DISK_MIN ? 'ok' : 'failing',
-      `${formatSize(free)} free`,
-      `Free at least ${formatSize(FREE_DISK_MIN)}. An agent that cannot write its log stops.`
-    ]
-  ]
+  const { bavail, blocks, bsize } = statfsSync(dataDir)
+  return [diskRow(bavail * bsize, blocks * bsize)]
+}
+
+export function diskRow (freeBytes: number, totalBytes: number): CheckRow {
+  const [node, found] = ['this node', `${formatSize(freeBytes)} free`]
+  if (freeBytes < SPACE_MIN_BYTES)
+    return ['disk', 'failing', found, sharedProblem('disk-full', 'node', { node, shortage: found }).steps]
+  const { steps } = sharedProblem('running-out', 'node', { node, low: [{ kind: 'space', name: 'space' }] })
+  if (freeBytes < FREE_DISK_MIN) return ['disk', 'failing', `${found}, less than ${formatSize(FREE_DISK_MIN)}`, steps]
+  return ['disk', freeBytes < reserveOf('space', totalBytes) ? 'warning' : 'ok', found, steps]
 }
 
 function processCheck (dataDir: string): CheckRow[] {

@@ -1,6 +1,8 @@
 /** `status`, `doctor`, `problems` and `hivemind-lite health` agree about a cluster, in their words and exit codes. */
 import type { Status } from '@hivemind/api'
+import { check } from '@hivemind/command/health'
 import t from 'tap'
+import { diskRow } from '../../src/agent/local-checks.ts'
 import { answering, problem, status } from '../answering.ts'
 import { ran, ranLite } from '../running.ts'
 
@@ -90,7 +92,10 @@ for (const [name, item, expected] of CASES) {
 async function doctorOf (
   t: { teardown: (close: () => void) => unknown }, over: Partial<Status>
 ): Promise<string> {
-  const agent = await answering({ 'status': () => ({ item: status(over) }) })
+  const agent = await answering({
+    'status': () => ({ item: status(over) }),
+    'problem-list': () => ({ items: over.problems?.worst ?? [], complete: true })
+  })
   t.teardown(agent.close)
   return (await ran(['doctor', '--addr', agent.addr])).out
 }
@@ -121,4 +126,33 @@ t.test('doctor asks for no approval of a node that has one', async t => {
   const out = await doctorOf(t, { phase: 'joining', leader: null, joining: { ...joining, lacks: [] }, quorum })
   t.match(out, 'It is approved')
   t.notMatch(out, /Approve it|reaches all voters|Add voters/)
+})
+
+t.test('a lost quorum has one remedy, in the checks of doctor and in the verdict', async t => {
+  const quorum = { voters: 3, needed: 2, reachable: 1, tolerates: 0 }
+  const out = await doctorOf(t, { degraded: true, leader: null, degradedReason: 'no leader has a quorum', quorum })
+  const remedies = out.split('\n').filter(line => line.includes('cp peers'))
+  t.strictSame([remedies.length, new Set(remedies).size], [4, 1])
+})
+
+t.test('doctor shows a critical problem as failing', async t => {
+  t.match(await doctorOf(t, { problems: { ...NO_PROBLEMS, critical: 1, worst: [leak] } }), /failing +pump\/a/)
+})
+
+t.test('a full disk is critical in doctor and in the verdict, and does not stop the agent', async t => {
+  const out = await doctorOf(t, { agent: { ...status().agent, diskNotes: ['no room'], diskFull: 'no room' } })
+  t.match(out, /failing +disk note +no room\n.*The agent goes on by itself/)
+  t.match(out, /health +CRITICAL/)
+})
+
+t.test('the disk of doctor has the thresholds and remedies of the problems', async t => {
+  for (const [freeMiB, ...expected] of [
+    [0, 'failing', 'Free some space on this node. The agent goes on by itself.'],
+    [511, 'failing', 'On this node, free some space'],
+    [2_047, 'warning', 'On this node, free some space'],
+    [2_048, 'ok', '']
+  ] as const) {
+    const { verdict, remedy } = check('local', diskRow(freeMiB * 2 ** 20, 2 ** 40))
+    t.strictSame([verdict, remedy], expected)
+  }
 })

@@ -1,4 +1,5 @@
 /** The result of a health check, and how `doctor`, `role doctor` and `join --explain` print a list of them. */
+import { remedyText, type Step } from '@hivemind/base'
 import { type Paint, paint, printable, type Style, sign } from '../terminal/style.ts'
 
 export type Verdict = 'ok' | 'warning' | 'failing'
@@ -10,16 +11,15 @@ export interface Check {
   readonly verdict: Verdict
   readonly found: string
   readonly remedy: string
+  readonly steps?: readonly Step[]
 }
 
-export type CheckRow = readonly [name: string, verdict: Verdict, found: string, remedy?: string]
-export const check = (scope: Check['scope'], [name, verdict, found, remedy = '']: CheckRow): Check => ({
-  scope,
-  name,
-  verdict,
-  found,
-  remedy: verdict === 'ok' ? '' : remedy
-})
+export type CheckRow = readonly [name: string, verdict: Verdict, found: string, remedy?: string | readonly Step[]]
+
+export function check (scope: Check['scope'], [name, verdict, found, remedy = '']: CheckRow): Check {
+  const advice = typeof remedy === 'string' ? { remedy } : { remedy: remedyText(remedy), steps: remedy }
+  return { scope, name, verdict, found, ...verdict === 'ok' ? { remedy: '' } : advice }
+}
 
 const VERDICTS: Readonly<Record<Check['verdict'], readonly [Paint, 'done' | 'warning' | 'failed']>> = {
   ok: ['green', 'done'],

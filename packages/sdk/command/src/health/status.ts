@@ -3,7 +3,7 @@
  * comes from `@hivemind/api/health`.
  */
 import type { ClusterProblem, ControlPlaneLoad, ControlPlanePeer, Joining, Meta, Status } from '@hivemind/api'
-import { groupsOf, INCOMPLETE, type Verdict, verdictOf } from '@hivemind/api/health'
+import { groupsOf, INCOMPLETE, isInStatus, type Verdict, verdictOf } from '@hivemind/api/health'
 import { EXIT, type ExitCode, formatSize, HivemindError } from '@hivemind/base'
 import type { Context } from '../context.ts'
 import type { Result } from '../terminal/output.ts'
@@ -48,11 +48,8 @@ export const STATE_PAINTS: Readonly<Record<Verdict['state'], Paint>> = {
 export const stateText = ({ state }: Pick<Verdict, 'state'>, style: Style): string =>
   paint(style, STATE_PAINTS[state], state.toUpperCase())
 
-/** Problems that the status also reports in fields of its own. Those fields change at once, and problems later. */
-const IN_STATUS: ReadonlySet<string> = new Set(['no-quorum', 'capability-missing'])
-
 /** Whether a problem needs a line of its own, because no field of the status reports it. */
-export const isOnlyListed = ({ role, type }: ClusterProblem): boolean => role !== '' || !IN_STATUS.has(type)
+export const isOnlyListed = (problem: ClusterProblem): boolean => !isInStatus(problem)
 
 /** The exit code of `status`: 7 without a quorum, 1 when this agent cannot work, and 0 also with problems. */
 export function exitOfStatus ({ state, level }: Pick<Verdict, 'state' | 'level'>): ExitCode {

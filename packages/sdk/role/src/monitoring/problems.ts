@@ -3,7 +3,7 @@
  *
  * This file checks and limits them where they pass between processes and nodes.
  */
-import { type ProblemFields, remedyText, type Step } from '@hivemind/base'
+import { MORE_PROBLEMS, type ProblemFields, problemFactory, remedyText, type Step } from '@hivemind/base'
 import * as z from 'zod'
 import { describeIssue } from '../manifest/manifest.ts'
 
@@ -89,15 +89,28 @@ const nodeProblems =
 const bySeverity = (one: Pick<Problem, 'severity'>, other: Pick<Problem, 'severity'>): number =>
   SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity)
 
+const raise = problemFactory({ 'more-problems': MORE_PROBLEMS })
+
 /** Check what the `problems` of a role returned, and limit their number. @throws when one is invalid */
 export function readProblems (role: string, given: unknown): readonly CheckedProblem[] {
   const { data, error } = z.array(problem).safeParse(given)
   if (error !== undefined) throw new Error(`problems: ${describeIssue(error)}`)
   const sorted = data.toSorted((one, other) => bySeverity(one, other) || one.object.localeCompare(other.object))
   const next = sorted[ROLE_PROBLEMS_MAX]
-  return next === undefined ? sorted : [...sorted.slice(0, ROLE_PROBLEMS_MAX), {
-    type: 'more-problems', object: `role/${role}`, severity: next.severity,
-    cause: `role ${role} has ${sorted.length - ROLE_PROBLEMS_MAX} more problems than are listed`,
-    remedy: 'Repair the listed ones. The lists of the role show all.'
-  }]
+  if (next === undefined) return sorted
+  const rest = { owner: `role ${role}`, count: sorted.length - ROLE_PROBLEMS_MAX, severity: next.severity }
+  return [...sorted.slice(0, ROLE_PROBLEMS_MAX), problem.parse(raise('more-problems', `role/${role}`, rest))]
+}
+
+/** What the agent is told. If some problems are invalid, a last entry says why, and the valid ones still count. */
+export type ProblemReport = ReadonlyArray<CheckedProblem | { readonly unknown: string }>
+
+export function reportProblems (role: string, given: unknown): ProblemReport {
+  try {
+    return readProblems(role, given)
+  } catch (error) {
+    if (!Array.isArray(given)) throw error
+    const valid = given.filter(one => problem.safeParse(one).success)
+    return [...readProblems(role, valid), { unknown: (error as Error).message }]
+  }
 }

@@ -60,7 +60,7 @@ export class AskServer {
       case NEXT_VALUES: return await this.#streams.nextValues(input as number)
       case END_STREAM: return this.#streams.end(input as number)
       case LIST_COMMANDS: return this.#runner.commands
-      case LIST_PROBLEMS: return await (input === FOR_UPDATE ? this.#runner.faults() : this.#runner.problems())
+      case LIST_PROBLEMS: return await (input === FOR_UPDATE ? this.#runner.faults() : this.#runner.problemReport())
       case LIST_METRICS: return await this.#runner.metrics()
       case VIEW_PROGRESS: return this.#runner.progress()
       case OFFER_SLEEP: return await this.#runner.consentToSleep()

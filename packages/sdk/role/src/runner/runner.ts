@@ -11,7 +11,7 @@ import type { Role } from '../definition/definition.ts'
 import type { ReleaseReason, ResourceVerdict, ResourceWrite } from '../definition/hooks.ts'
 import { roleError } from '../errors.ts'
 import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
-import { type CheckedProblem, readProblems } from '../monitoring/problems.ts'
+import { type CheckedProblem, type ProblemReport, readProblems, reportProblems } from '../monitoring/problems.ts'
 import type { SleepConsent } from '../protocol/messages.ts'
 import type { Activity, ViewProgress } from '../protocol/progress.ts'
 import { locatedMessage, sourceLocation } from '../source-location.ts'
@@ -321,6 +321,12 @@ export class Runner {
   async problems (): Promise<readonly CheckedProblem[] | null> {
     const { problems, manifest: { name } } = this.#role
     return await this.#collect(async context => readProblems(name, await problems?.(context) ?? []))
+  }
+
+  /** As `problems`, but an invalid one hides no other. */
+  async problemReport (): Promise<ProblemReport | null> {
+    const { problems, manifest: { name } } = this.#role
+    return await this.#collect(async context => reportProblems(name, await problems?.(context) ?? []))
   }
 
   /** The problems by which an update is judged: all but the intended ones, and a failure of the health check. */

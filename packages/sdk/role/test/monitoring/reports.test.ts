@@ -2,7 +2,7 @@
 import t from 'tap'
 import { counter, gauge, histogram, hivemind, remedyText, step } from '../../src/index.ts'
 import { readMetrics } from '../../src/monitoring/metrics.ts'
-import { parseNodeProblems, readProblems } from '../../src/monitoring/problems.ts'
+import { parseNodeProblems, readProblems, reportProblems } from '../../src/monitoring/problems.ts'
 
 const PROBLEM = { type: 'leak', object: 'pump/a', severity: 'warning', cause: 'it leaks', remedy: 'Close it.' }
 
@@ -10,6 +10,12 @@ t.test('an invalid problem is refused with its field', async t => {
   t.throws(() => readProblems('x', [{ ...PROBLEM, severity: 'error' }]), /problems: 0.severity/)
   t.throws(() => readProblems('x', [{ ...PROBLEM, type: 'No Instance' }]), /0.type: expected a word/)
   t.throws(() => readProblems('x', [{ ...PROBLEM, since: new Date('never') }]), /0.since/)
+})
+
+t.test('the agent is told the valid problems, and why another is not', async t => {
+  const [valid, ...rest] = reportProblems('x', [{ ...PROBLEM, severity: 'error' }, PROBLEM])
+  t.strictSame(valid, PROBLEM)
+  t.match(rest, { length: 1, 0: { unknown: /problems: 0.severity/ } })
 })
 
 t.test('texts become one short line, and problems beyond the limit are counted', async t => {

@@ -6,14 +6,14 @@ import type { NodeId } from '@hivemind/base'
 import { SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import { type Control, fenceOf, holdersOf, isDraining, isUnreachable } from '@hivemind/control'
 import { tellsProgress } from '../../compat.ts'
-import { someNames, wantedResources } from '../cluster-findings.ts'
+import { wantedResources } from '../cluster-findings.ts'
 import type { Finding } from '../finding.ts'
+import { finding } from '../problem-types/index.ts'
 import type { MissingEvidence } from './evidence-fact.ts'
 
 /** @returns null if this voter has no facts of the node */
 type EvidenceOf = (node: NodeId) => MissingEvidence | null
 
-const UNCONFIRMED = { role: '', type: 'unconfirmed', severity: 'warning' } as const
 /** A node that has just joined fetches the log first, and a new voter has to fetch the facts of all. */
 const SILENT_MS = 60_000
 
@@ -21,28 +21,26 @@ export const rolesHeldBy = (control: Control, node: NodeId): readonly string[] =
   [...control.roles.keys()].filter(role => fenceOf(control, role, node) !== null)
 
 export function evidenceFindings (control: Control, evidenceOf: EvidenceOf): readonly Finding[] {
-  const starting: Finding[] = []
+  const ofNodes: Finding[] = []
   const silent: string[] = []
   for (const { id, name } of control.members.values()) {
     if (isUnreachable(control, id) || isDraining(control, id)) continue
     const evidence = evidenceOf(id)
     if (evidence === null && tellsProgress(control, id) && rolesHeldBy(control, id).length > 0) silent.push(name)
-    if (evidence !== null && evidence.waitsFor !== '') starting.push(startingNode(name, evidence.waitsFor))
+    if (evidence !== null && evidence.waitsFor !== '') ofNodes.push(startingNode(name, evidence.waitsFor))
+    if (evidence?.isUnreadable) ofNodes.push(unreadableNode(name))
   }
-  return [...starting, ...silentNodes(silent), ...SHIPPED_ROLES.flatMap(role => unapplied(control, role, evidenceOf))]
+  return [...ofNodes, ...silentNodes(silent), ...SHIPPED_ROLES.flatMap(role => unapplied(control, role, evidenceOf))]
 }
 
-const startingNode = (node: string, waitsFor: string): Finding => ({
-  ...UNCONFIRMED, object: `node/${node}`, afterMs: 0,
-  cause: `the agent of ${node} has started, and not everything works yet: ${waitsFor}`,
-  remedy: `This normally ends by itself within seconds. If it lasts, see hivemind node show ${node}`
-})
+const startingNode = (node: string, waitsFor: string): Finding =>
+  finding('unconfirmed', `node/${node}`, { node, waitsFor }, { afterMs: 0 })
 
-const silentNodes = (nodes: readonly string[]): readonly Finding[] => nodes.length === 0 ? [] : [{
-  ...UNCONFIRMED, object: 'cluster', afterMs: SILENT_MS,
-  cause: `no report has arrived about the roles on ${someNames(nodes)}`,
-  remedy: `Check their agents, and their network to the voters: hivemind member why ${nodes[0]}`
-}]
+const unreadableNode = (node: string): Finding =>
+  finding('problems-unknown', `node/${node}`, { node, why: 'its evidence cannot be read' }, { afterMs: 0 })
+
+const silentNodes = (silent: readonly string[]): readonly Finding[] =>
+  silent.length === 0 ? [] : [finding('unconfirmed', 'cluster', { silent }, { afterMs: SILENT_MS })]
 
 /** Every reachable holder of a role has stopped short of the present version of some resources, such as routes. */
 function unapplied (control: Control, { name, monitoring }: ShippedRole, evidenceOf: EvidenceOf): readonly Finding[] {
@@ -53,10 +51,7 @@ function unapplied (control: Control, { name, monitoring }: ShippedRole, evidenc
   const newest = Math.max(...indexes)
   if (!Number.isFinite(newest)) return []
   const names = wantedResources(control, served).filter(one => one.changedIndex > newest).map(one => one.name)
-  return names.length === 0 ? [] : [{
-    ...UNCONFIRMED, object: `role/${name}`, dependsOn: [`role/${name}`],
-    cause: `no node with role ${name} has confirmed the present version of ${names.length} ` +
-      `${served.noun}${names.length === 1 ? '' : 's'}: ${someNames(names)}`,
-    remedy: `Repair the role on one of its nodes: hivemind role show ${name}`
-  }]
+  if (names.length === 0) return []
+  const object = `role/${name}` as const
+  return [finding('unconfirmed', object, { role: name, noun: served.noun, names }, { dependsOn: [object] })]
 }

@@ -6,6 +6,8 @@ import type { NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import type { AgentContext } from '../../runtime/runtime.ts'
 import type { Finding } from '../finding.ts'
+import type { ClockOffset } from '../problem-types/host.ts'
+import { finding } from '../problem-types/index.ts'
 
 const CALL = 'time'
 /** `setup` allows the same difference. */
@@ -16,17 +18,9 @@ const INTERVAL_MS = { right: 600_000, doubtful: 60_000 } as const
 /** A second voter shows whether the clock of the first one is the wrong one. */
 const VOTERS_ASKED = 2
 
-export interface ClockOffset { readonly voter: string, readonly aheadMs: number }
-
 /** Pure. @param offsets - from the voters that disagree with this node; none if any voter agrees */
 export function clockFindings (node: string, offsets: readonly ClockOffset[]): readonly Finding[] {
-  const texts = offsets.map(({ voter, aheadMs }) =>
-    `${Math.round(Math.abs(aheadMs) / 1_000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'} ${voter}`)
-  return offsets.length === 0 ? [] : [{
-    role: '', type: 'clock-differs', object: `node/${node}`, severity: 'warning',
-    cause: `the clock of ${node} is ${texts.join(' and ')}`,
-    remedy: `Synchronise the clocks of ${node} and of the voters: timedatectl set-ntp true`
-  }]
+  return offsets.length === 0 ? [] : [finding('clock-differs', `node/${node}`, { node, offsets })]
 }
 
 /** A voter answers with its system clock, or with the time that its agent believes (`WallClock`). */

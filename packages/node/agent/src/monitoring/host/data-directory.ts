@@ -6,6 +6,7 @@ import { constants, statSync } from 'node:fs'
 import { access, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Finding } from '../finding.ts'
+import { finding } from '../problem-types/index.ts'
 
 /** No agent starts as the same member without these. */
 const NEEDED = ['agent.json', 'identity.key', 'wal']
@@ -21,12 +22,7 @@ export class DataDirectoryCheck {
 
   async findings (node: string): Promise<readonly Finding[]> {
     const fault = await this.#fault()
-    return fault === null ? [] : [{
-      role: '', type: 'data-directory-fails', object: `node/${node}`, severity: 'critical',
-      cause: `the data directory of ${node} cannot be used: ${fault}`,
-      remedy: `Put it back or mount it for writing before the agent of ${node} restarts, and look for disk errors in ` +
-        'dmesg. If its files are lost, replace the node'
-    }]
+    return fault === null ? [] : [finding('data-directory-fails', `node/${node}`, { node, fault })]
   }
 
   async #fault (): Promise<string | null> {

@@ -5,6 +5,8 @@
 import { closeSync, openSync, readSync } from 'node:fs'
 import { defaultRoutes } from '@hivemind/api/host-address'
 import type { Finding } from '../finding.ts'
+import { finding } from '../problem-types/index.ts'
+import { isWithheld } from './readings.ts'
 
 /** The kernel lists default routes first, and a router may have a million others. */
 const TABLE_BYTES_MAX = 2_048
@@ -16,20 +18,15 @@ export class DefaultRouteCheck {
   #device: string | undefined
   #isPresent = false
 
-  /** @param table - the beginning of /proc/net/route; null if it cannot be read, which changes no verdict */
+  /** @param table - the beginning of /proc/net/route; null if the system has none */
   findings (node: string, table = readTable()): readonly Finding[] {
     if (table !== null) {
       const device = defaultRoutes(table, '').find(name => name !== NO_DEVICE)
       this.#isPresent = device !== undefined
       this.#device = device ?? this.#device
     }
-    return this.#isPresent || this.#device === undefined ? [] : [{
-      role: '', type: 'default-route-lost', object: `node/${node}`, severity: 'warning',
-      cause: `${node} has lost its default route through ${this.#device}, which it and its guests need to reach ` +
-        'other networks',
-      remedy: `On ${node}, apply the network configuration again, or add the route (ip route add default via GATEWAY ` +
-        `dev ${this.#device}). If it was removed on purpose, restart the agent there.`
-    }]
+    if (this.#isPresent || this.#device === undefined) return []
+    return [finding('default-route-lost', `node/${node}`, { node, device: this.#device })]
   }
 }
 
@@ -38,5 +35,8 @@ function readTable (): string | null {
     const bytes = Buffer.allocUnsafe(TABLE_BYTES_MAX)
     const file = openSync('/proc/net/route', 'r')
     try { return bytes.toString('latin1', 0, readSync(file, bytes)) } finally { closeSync(file) }
-  } catch { return null }
+  } catch (error) {
+    if (isWithheld(error)) return null
+    throw error
+  }
 }

@@ -5,8 +5,8 @@ import {
   type Control, type JournalPosition, type Resource, readToken, resourcesSince, TOKEN_KIND, type Token
 } from '@hivemind/control'
 import type { HistorySource } from '../../history/history.ts'
-import { timeText } from '../../os/time.ts'
 import type { Finding } from '../finding.ts'
+import { finding } from '../problem-types/index.ts'
 
 const DAY_MS = 86_400_000
 /** A token for a week is meant to expire. The eighth day allows for the clock of the client that has made it. */
@@ -24,19 +24,13 @@ const endsSoon = ({ createdAt, expiresAt }: Life, now: number): boolean =>
 const needsWarning = (token: Life, now: number): boolean =>
   token.expiresAt - token.createdAt >= SHORT_LIVED_MS && endsSoon(token, now) && now - token.expiresAt < EXPIRED_MS
 
-const endText = (expiresAt: number, now: number): string =>
-  `${now < expiresAt ? 'expires' : 'expired'} at ${timeText(expiresAt).replace(/\.\d+/, '')}`
-
 /** @param pem - empty while the port is closed */
 export function certificateFindings (node: string, pem: string, now: number): readonly Finding[] {
   if (pem === '') return []
   const { validFromDate, validToDate } = new X509Certificate(pem)
   const expiresAt = validToDate.getTime()
-  return !endsSoon({ createdAt: validFromDate.getTime(), expiresAt }, now) ? [] : [{
-    role: '', type: 'expires-soon', object: `node/${node}`, severity: now < expiresAt ? 'warning' : 'critical',
-    cause: `the certificate of the HTTPS port of ${node} ${endText(expiresAt, now)}`,
-    remedy: `Renew its files on ${node}, which the agent reads within a minute. To see them: hivemind agent https`
-  }]
+  if (!endsSoon({ createdAt: validFromDate.getTime(), expiresAt }, now)) return []
+  return [finding('expires-soon', `node/${node}`, { kind: 'certificate', name: node, expiresAt, now })]
 }
 
 /** The object has the token's ID, because it becomes a label of a metric, and the name may be that of a person. */
@@ -45,33 +39,18 @@ export function accessTokenFindings (resource: Resource, now: number): readonly 
   const token = readToken(resource)
   if (token === null || !needsWarning({ createdAt, expiresAt: token.expiresAt }, now)) return []
   const isUsed = now - Date.parse(String(usedOn)) < UNUSED_MS
-  return [
-    {
-      role: '',
-      type: 'expires-soon',
-      object: `${TOKEN_KIND}/${id}`,
-      severity: isUsed ? 'warning' : 'info',
-      adminOnly: true,
-      cause: `the access token ${name} ${endText(token.expiresAt, now)}`,
-      remedy: `${renewalOf(name, token.owner)}: hivemind access-token revoke ${name}`
-    }
-  ]
-}
-
-function renewalOf (name: string, owner: string): string {
-  if (owner !== '') return `Let ${owner} sign in with a new link (hivemind person link ${owner}). Then`
-  return name.startsWith(SETUP_TOKEN_PREFIX)
-    ? 'Renew it on the computer that has it (hivemind setup MACHINE). If nobody needs it'
-    : 'Give its program a new one (hivemind access-token create NAME OPTIONS). Then'
+  const found = finding('expires-soon', `${TOKEN_KIND}/${id}`, {
+    kind: 'access-token', name, expiresAt: token.expiresAt, now, owner: token.owner, isUnused: !isUsed,
+    isOfSetup: name.startsWith(SETUP_TOKEN_PREFIX)
+  })
+  return [{ ...found, adminOnly: true }]
 }
 
 export function joinTokenFindings (token: Life & Pick<Token, 'id'>, now: number): readonly Finding[] {
-  return !needsWarning(token, now) ? [] : [{
-    role: '', type: 'expires-soon', object: `join-token/${token.id}`, severity: 'warning', adminOnly: true,
-    cause: `the join token ${token.id} ${endText(token.expiresAt, now)}`,
-    remedy: 'If machines still join with it, give them a new one (hivemind join-token create OPTIONS). ' +
-      `Then: hivemind join-token revoke ${token.id}`
-  }]
+  if (!needsWarning(token, now)) return []
+  const { id, expiresAt } = token
+  const found = finding('expires-soon', `join-token/${id}`, { kind: 'join-token', name: id, expiresAt, now })
+  return [{ ...found, adminOnly: true }]
 }
 
 /** Follows the tokens of the cluster, without reading all resources or the log at each check. */

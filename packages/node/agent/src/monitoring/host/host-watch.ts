@@ -11,6 +11,7 @@ import { DefaultRouteCheck } from './default-route.ts'
 import { certificateFindings, TokenCheck } from './expiry.ts'
 import { addressFindings, lostAddresses } from './listen-addresses.ts'
 import { ProgramCheck } from './outdated-programs.ts'
+import { type Reading, Readings } from './readings.ts'
 import { lowSupplies, readSupplies, type Supply, supplyFindings } from './supplies.ts'
 
 /** Every third check of the monitor, whose timer is not exact. */
@@ -23,17 +24,12 @@ export interface HostWatchOptions extends AgentContext {
   readonly restoreSockets: () => Promise<unknown>
 }
 
-type Check = () => Promise<readonly Finding[]>
-
 /** A peak that only one reading has seen is no problem. */
 const ifRepeated = (findings: readonly Finding[]): readonly Finding[] =>
   findings.map(finding => ({ ...finding, afterMs: READING_MS }))
 
 export class HostWatch {
-  readonly #log: AgentContext['log']
-  readonly #checks: readonly Check[]
-  readonly #latest = new Map<Check, readonly Finding[]>()
-  readonly #running = new Set<Check>()
+  readonly #readings: Readings
   #low: readonly Supply[] = []
   #dueMs = 0
 
@@ -42,48 +38,34 @@ export class HostWatch {
     const directory = new DataDirectoryCheck(dataDirectory)
     const route = new DefaultRouteCheck()
     const [clock, tokens, programs] = [new ClockCheck(options), new TokenCheck(), new ProgramCheck(dataDirectory)]
-    this.#log = log
-    this.#checks = [
-      async () => await directory.findings(kernel.name),
-      async () => {
+    this.#readings = new Readings({
+      'the data directory': async () => await directory.findings(kernel.name),
+      'the sockets': async () => {
         // A directory that was replaced or emptied may be meant for another agent.
         if ((await directory.findings(kernel.name)).length === 0) await restoreSockets()
         return []
       },
-      async () => ifRepeated(addressFindings(kernel.name, await lostAddresses(fixedAddresses()))),
-      async () => ifRepeated(route.findings(kernel.name)),
-      async () => {
+      'the addresses': async () => ifRepeated(addressFindings(kernel.name, await lostAddresses(fixedAddresses()))),
+      'the default route': () => ifRepeated(route.findings(kernel.name)),
+      'what can run out': async () => {
         this.#low = lowSupplies(await readSupplies(dataDirectory), this.#low)
         return ifRepeated(supplyFindings(kernel.name, this.#low))
       },
-      async () => certificateFindings(kernel.name, https()?.certificate ?? '', runtime.wallClock.now()),
-      async () => kernel.control.voters.includes(kernel.self)
+      'the certificate': () => certificateFindings(kernel.name, https()?.certificate ?? '', runtime.wallClock.now()),
+      'the tokens': async () => kernel.control.voters.includes(kernel.self)
         ? await tokens.findings(kernel.control, history(), runtime.wallClock.now())
         : [],
-      async () => ifRepeated(await clock.findings()),
-      async () => await programs.findings(kernel.name, kernel.control)
-    ]
+      'the clock': async () => ifRepeated(await clock.findings()),
+      'outdated programs': async () => await programs.findings(kernel.name, kernel.control)
+    }, log)
   }
 
-  /** The findings of the latest reading. This begins the next one if it is due. */
-  findings (): readonly Finding[] {
+  /** The latest readings. This begins the next ones if they are due. */
+  readings (): readonly Reading[] {
     if (performance.now() >= this.#dueMs) {
       this.#dueMs = performance.now() + READING_MS
-      for (const check of this.#checks) void this.#run(check)
+      void this.#readings.refresh()
     }
-    return this.#checks.flatMap(check => this.#latest.get(check) ?? [])
-  }
-
-  /**
-   * A check that fails keeps its findings, because a failure does not mean that they are solved. One that hangs holds
-   * up no other, and is not begun again, because each hanging read occupies one of Node's few threads.
-   */
-  async #run (check: Check): Promise<void> {
-    if (this.#running.has(check)) return
-    this.#running.add(check)
-    try {
-      this.#latest.set(check, await check())
-    } catch (error) { this.#log.warn({ error: String(error) }, 'cannot check this host; trying again later') }
-    this.#running.delete(check)
+    return this.#readings.latest()
   }
 }

@@ -8,22 +8,10 @@ import { networkInterfaces } from 'node:os'
 import { splitAddress } from '@hivemind/net'
 import { isLoopback, isWildcard } from '../../addresses/node-addresses.ts'
 import type { Finding } from '../finding.ts'
+import { finding } from '../problem-types/index.ts'
 
 export const addressFindings = (node: string, lost: readonly string[]): readonly Finding[] =>
-  lost.length === 0
-    ? []
-    : [
-        {
-          role: '',
-          type: 'address-lost',
-          object: `node/${node}`,
-          severity: 'critical',
-          cause: `${node} listens on ${lost.join(', ')}, which its machine no longer has, so no node can connect there`,
-          remedy:
-            `Give the machine that address again. Or run on ${node}: hivemind agent stop, and then with its new ` +
-            'address: hivemind agent start --listen ADDRESS'
-        }
-      ]
+  lost.length === 0 ? [] : [finding('address-lost', `node/${node}`, { node, lost })]
 
 export async function lostAddresses (listen: readonly string[]): Promise<readonly string[]> {
   const lost = await Promise.all(listen.map(address => isLost(splitAddress(address).host)))

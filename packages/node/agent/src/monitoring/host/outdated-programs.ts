@@ -13,52 +13,21 @@ import {
 } from '@hivemind/system'
 import { HOME_VARIABLE } from '../../processes/saved-state.ts'
 import type { Finding } from '../finding.ts'
+import type { Outdated, Owner } from '../problem-types/host.ts'
+import { finding } from '../problem-types/index.ts'
 
 /** A search reads all of `/proc`, so it is rare unless this file shows that packages have changed. */
 const PACKAGE_DATABASE = '/var/lib/dpkg/status'
 const SEARCH_MS = 600_000
 /** Time for the package manager to finish, and for roles that renew their programs by themselves. */
 const SETTLE_MS = 25_000
-const NAMES_SHOWN = 4
-
-/** What has to restart. A `helper` is any other program of a role, and has no command of its own. */
-interface Owner { readonly kind: 'agent' | 'role' | 'process' | 'guest' | 'helper', readonly name: string }
-export interface Outdated extends Owner { readonly files: readonly string[] }
 
 type Names = Pick<Control, 'resources' | 'roles'>
 
-function listOf (texts: readonly string[]): string {
-  const all = [...new Set(texts)]
-  return (
-    all.slice(0, NAMES_SHOWN).join(', ') + (all.length > NAMES_SHOWN ? `, and ${all.length - NAMES_SHOWN} more` : '')
-  )
-}
-
-/** It is only `info`, because unattended upgrades replace libraries every few weeks. Pure. */
 export function outdatedFindings (node: string, all: readonly Outdated[]): readonly Finding[] {
   // Roles restart with their agent.
   const outdated = all.some(({ kind }) => kind === 'agent') ? all.filter(({ kind }) => kind !== 'role') : all
-  const names = outdated.map(({ kind, name }) => kind === 'agent' || kind === 'helper' ? name : `${kind} ${name}`)
-  const files = outdated.flatMap(one => one.files).map(path => basename(path))
-  return outdated.length === 0 ? [] : [{
-    role: '', type: 'programs-outdated', object: `node/${node}`, severity: 'info',
-    cause: `${node} still runs replaced files (${listOf(files)}) in ${listOf(names)}`,
-    remedy: remedyFor(node, outdated)
-  }]
-}
-
-function remedyFor (node: string, outdated: readonly Owner[]): string {
-  const commands = new Set(outdated.map(({ kind, name }) => ({
-    agent: 'systemctl restart hivemind.service',
-    role: `hivemind role restart ${name} --on ${node}`,
-    process: `hivemind process restart ${name}`,
-    guest: `hivemind vm reboot ${name}`,
-    helper: null
-  })[kind]))
-  return commands.has(null) || commands.size > NAMES_SHOWN
-    ? `When it suits you, drain the node (hivemind node drain ${node}), reboot it, and end the drain ` +
-      `(hivemind node drain ${node} --undo)`
-    : `When it suits you, run on ${node}: ${[...commands].join('; ')}`
+  return outdated.length === 0 ? [] : [finding('programs-outdated', `node/${node}`, { node, outdated })]
 }
 
 export class ProgramCheck {
@@ -74,8 +43,8 @@ export class ProgramCheck {
     if (changedAt !== (this.#packagesChangedAt ?? changedAt)) this.#dueMs = performance.now() + SETTLE_MS
     this.#packagesChangedAt = changedAt
     if (performance.now() >= this.#dueMs) {
-      this.#dueMs = performance.now() + SEARCH_MS
       this.#found = await findOutdated(this.#dataDirectory, names)
+      this.#dueMs = performance.now() + SEARCH_MS
     }
     this.#found = this.#found.filter(isAlive)
     return outdatedFindings(node, this.#found)

@@ -4,23 +4,11 @@
  */
 import { constants, readdirSync, readFileSync } from 'node:fs'
 import { access, stat, statfs } from 'node:fs/promises'
+import { reserveOf, type SupplyKind } from '@hivemind/api/health'
 import { formatSize } from '@hivemind/base'
 import type { Finding } from '../finding.ts'
-
-const MIB = 1024 * 1024
-
-/**
- * A supply is low when less than its `share` is left, and also less than `enough`. So a large disk that is mostly used
- * is no problem.
- */
-const KINDS = {
-  space: { share: 0.05, enough: 2_048 * MIB, text: formatSize, advice: 'free some space' },
-  inodes: { share: 0.05, enough: 50_000, text: String, advice: 'delete small files (du --inodes finds them)' },
-  memory: { share: 0.05, enough: 256 * MIB, text: formatSize, advice: 'stop or move what uses the memory' },
-  tasks: { share: 0.1, enough: 2_000, text: String, advice: 'end what starts so many threads, or raise that limit' },
-  files: { share: 0.1, enough: 10_000, text: String, advice: 'end what keeps so many files open, or raise that limit' },
-  connections: { share: 0.1, enough: Infinity, text: String, advice: 'raise net.netfilter.nf_conntrack_max' }
-} as const
+import { finding } from '../problem-types/index.ts'
+import { isWithheld } from './readings.ts'
 
 /** A low supply has recovered when it has this many times its reserve. */
 const RECOVERED = 1.5
@@ -28,7 +16,7 @@ const SYSTEM_DIRECTORIES = ['/', '/run', '/tmp', '/var/log']
 
 /** The figures are NaN if the system does not tell them, or sets no limit. */
 export interface Supply {
-  readonly kind: keyof typeof KINDS
+  readonly kind: SupplyKind
   readonly name: string
   readonly left: number
   readonly total: number
@@ -36,20 +24,16 @@ export interface Supply {
 
 /** Pure. @param before - those that were low at the previous reading */
 export const lowSupplies = (supplies: readonly Supply[], before: readonly Supply[]): readonly Supply[] =>
-  supplies.filter(({ kind, name, left, total }) => {
-    const reserve = Math.min(KINDS[kind].share * total, KINDS[kind].enough)
-    return total > 0 && left < reserve * (before.some(one => one.name === name) ? RECOVERED : 1)
-  })
+  supplies.filter(({ kind, name, left, total }) =>
+    total > 0 && left < reserveOf(kind, total) * (before.some(one => one.name === name) ? RECOVERED : 1))
 
 /** The cause omits what is left, because every change of the text would travel to the voters. Pure. */
 export function supplyFindings (node: string, low: readonly Supply[]): readonly Finding[] {
-  const names = low.map(({ kind, name, total }) =>
-    Number.isFinite(total) ? `${name} (${KINDS[kind].text(total)} in all)` : name)
-  return low.length === 0 ? [] : [{
-    role: '', type: 'running-out', object: `node/${node}`, severity: 'warning',
-    cause: `${node} is running out of ${names.join(', ')}`,
-    remedy: `On ${node}, ${[...new Set(low.map(({ kind }) => KINDS[kind].advice))].join('; ')}`
-  }]
+  const named = low.map(({ kind, name, total }) => {
+    const text = kind === 'space' || kind === 'memory' ? formatSize : String
+    return { kind, name: Number.isFinite(total) ? `${name} (${text(total)} in all)` : name }
+  })
+  return low.length === 0 ? [] : [finding('running-out', `node/${node}`, { node, low: named })]
 }
 
 export async function readSupplies (dataDirectory: string): Promise<readonly Supply[]> {
@@ -68,7 +52,7 @@ async function diskSupplies (directories: readonly string[]): Promise<readonly S
         { kind: 'space', name: `space for ${path}`, left: bavail * bsize, total: blocks * bsize },
         { kind: 'inodes', name: `inodes for ${path}`, left: ffree, total: files }
       ])
-    } catch { /* Not every system has all of these directories. */ }
+    } catch (error) { if (!isWithheld(error)) throw error }
   }
   return [...byDevice.values()].flat()
 }

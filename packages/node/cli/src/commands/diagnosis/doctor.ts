@@ -2,9 +2,11 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import type { Client, ClusterProblem, Meta, Role, Setting, Status } from '@hivemind/api'
-import { hasNoQuorum, INCOMPLETE, type Reason, underCauses, type Verdict, verdictOf } from '@hivemind/api/health'
+import {
+  hasNoQuorum, INCOMPLETE, quorumProblem, type Reason, underCauses, type Verdict, verdictOf, voterSteps
+} from '@hivemind/api/health'
 import { openPlaces } from '@hivemind/api/open-permissions'
-import { EXIT, HivemindError } from '@hivemind/base'
+import { EXIT, HivemindError, type Step, step } from '@hivemind/base'
 import { type Context, defineCommand, isLocal } from '@hivemind/command'
 import {type Check, type CheckRow,
   causeText, check, checksText, isOnlyListed, placeText
@@ -20,7 +22,8 @@ export const doctor = defineCommand({
   name: 'doctor',
   about: 'Check the agent of this node and its cluster, and show how to fix problems.',
   details: 'This changes nothing. Exit code 7 means that there is no quorum, 1 that another check failed. Warnings ' +
-    'and problems do not affect the exit code. The last check, health, has the word that hivemind status shows.',
+    'and problems do not affect the exit code, although a critical problem is shown as failing. The last check, ' +
+    'health, has the word that hivemind status shows.',
   examples: ['hivemind doctor', 'hivemind doctor --production', 'hivemind doctor -o json'],
   operands: [],
   options: { production: { kind: 'flag', about: 'Also check that backups and notices are set up.' } },
@@ -29,11 +32,11 @@ export const doctor = defineCommand({
     const local = isLinux() && isLocal(location)
       ? [...localChecks(location.dataDir), ...openDirectoryRows(location.dataDir).map(row => check('local', row))]
       : []
-    const { checks, degraded } = await checkCluster(context, options.production)
-    const items = [...local, ...checks]
+    const { checks, problems, degraded } = await checkCluster(context, options.production)
+    const items = [...local, ...checks, ...problems]
     context.output.show({ kind: 'CheckList', items, text: style => checksText(items, style) })
     if (degraded) return EXIT.degraded
-    return items.some(({ verdict }) => verdict === 'failing') ? EXIT.failure : EXIT.ok
+    return [...local, ...checks].some(({ verdict }) => verdict === 'failing') ? EXIT.failure : EXIT.ok
   }
 })
 
@@ -47,7 +50,8 @@ function rightsCheck (settings: readonly Setting[]): Check {
   ])
 }
 
-/** Problems are warnings, so that the exit code stays about the agent and the quorum. */
+const VERDICTS = { critical: 'failing', warning: 'warning', info: 'ok' } as const
+
 async function problemRows (client: Client, { problems, phase }: Status): Promise<readonly CheckRow[]> {
   if (problems === undefined || phase !== 'member') return []
   const { items, complete } = await client.call('problem-list')
@@ -58,16 +62,16 @@ async function problemRows (client: Client, { problems, phase }: Status): Promis
 }
 
 function problemRow (problem: ClusterProblem): CheckRow {
-  const { object, severity, remedy, nodeCount, causedBy } = problem
+  const { object, severity, remedy, steps, nodeCount, causedBy } = problem
   const found = `${severity === 'critical' ? 'critical: ' : ''}${causeText(problem)}` +
     `${nodeCount === 0 ? '' : ` (${placeText(problem)})`}${causedBy ? `; this follows from ${causedBy.object}` : ''}`
-  return [object, severity === 'info' ? 'ok' : 'warning', found, remedy]
+  return [object, VERDICTS[severity], found, steps ?? remedy]
 }
 
 /** The last row has the word that `status` shows. Warnings above a healthy verdict are advice. */
 const verdictRow = ({ state, reasons: [worst] }: Verdict): CheckRow => worst === undefined
   ? ['health', 'ok', state.toUpperCase()]
-  : ['health', 'warning', `${state.toUpperCase()}: ${worst.text}`, worst.remedy]
+  : ['health', VERDICTS[worst.severity], `${state.toUpperCase()}: ${worst.text}`, worst.steps ?? worst.remedy]
 
 /** The checks that the clients of roles add. A warning about an object that has a problem would only repeat it. */
 async function roleRows (
@@ -86,7 +90,14 @@ async function roleRows (
   ]
 }
 
-async function checkCluster (context: Context, isProduction: boolean): Promise<{ checks: Check[], degraded: boolean }> {
+interface ClusterChecks {
+  readonly checks: readonly Check[]
+  /** These do not count for the exit code, which is about the agent and the quorum. */
+  readonly problems: readonly Check[]
+  readonly degraded: boolean
+}
+
+async function checkCluster (context: Context, isProduction: boolean): Promise<ClusterChecks> {
   try {
     const client = await context.client()
     const [reply, settings, roles] =
@@ -95,10 +106,11 @@ async function checkCluster (context: Context, isProduction: boolean): Promise<{
     const ofRoles = await roleRows(client, roles.items, isProduction, problems)
     const checks = [
       ...clusterChecks(reply.item, reply.meta, Date.now()), rightsCheck(settings.items),
-      ...[...ofRoles, ...problems].map(row => check('cluster', row)),
-      check('cluster', verdictRow(verdictOf(reply.item, reply.meta)))
+      ...ofRoles.map(row => check('cluster', row))
     ]
-    return { checks, degraded: hasNoQuorum(reply.item) }
+    const verdict = verdictOf(reply.item, reply.meta)
+    const rows = [...diskNoteRows(verdict), ...problems, verdictRow(verdict)]
+    return { checks, problems: rows.map(row => check('cluster', row)), degraded: hasNoQuorum(reply.item) }
   } catch (cause) {
     const error = await explainUnreachable(cause, context.location)
     if (!(error instanceof HivemindError)) throw error
@@ -112,6 +124,7 @@ async function checkCluster (context: Context, isProduction: boolean): Promise<{
           remedy: error.hint
         }
       ],
+      problems: [],
       degraded: false
     }
   }
@@ -149,13 +162,13 @@ function quorumChecks (status: Status, meta: Meta): CheckRow[] {
       'leader',
       status.leader === null ? isWaiting : 'ok',
       status.leader === null ? 'no leader' : `${status.leader.name}, term ${status.term}`,
-      quorumRemedy(status)
+      quorumRemedy(status, meta)
     ],
     [
       'decisions',
       status.degraded ? 'failing' : 'ok',
       status.degraded ? status.degradedReason : `last contact with a leader ${formatDuration(meta.ageMs)} ago`,
-      quorumRemedy(status)
+      quorumRemedy(status, meta)
     ]
   ]
 }
@@ -163,8 +176,10 @@ function quorumChecks (status: Status, meta: Meta): CheckRow[] {
 /** Voters, nodes, roles and pending joins. */
 function memberChecks (status: Status, meta: Meta): CheckRow[] {
   const { reasons } = verdictOf(status, meta)
-  const byRule = (name: Reason['rule']): Check['verdict'] =>
-    reasons.some(({ rule }) => rule === name) ? 'warning' : 'ok'
+  const byRule = (rule: Reason['rule'], name: string, found: string): CheckRow => {
+    const reason = reasons.find(one => one.rule === rule)
+    return [name, VERDICTS[reason?.severity ?? 'info'], found, reason?.steps ?? '']
+  }
   const { quorum, members, unmet, joinsWaiting, addressErrors } = status
   const isComplete = quorum.voters > 0 && quorum.reachable === quorum.voters
   const rows: CheckRow[] = [
@@ -172,7 +187,7 @@ function memberChecks (status: Status, meta: Meta): CheckRow[] {
       'quorum',
       quorum.reachable < quorum.needed ? 'failing' : quorum.tolerates === 0 || !isComplete ? 'warning' : 'ok',
       `${quorum.reachable} of ${quorum.voters} voters, tolerates ${quorum.tolerates}`,
-      isComplete ? 'Add voters until there are three or five: hivemind cp add NAME.' : quorumRemedy(status)
+      isComplete ? voterSteps(status) : quorumRemedy(status, meta)
     ],
     [
       'voters',
@@ -180,24 +195,16 @@ function memberChecks (status: Status, meta: Meta): CheckRow[] {
       `${quorum.voters}`,
       'An even number of voters tolerates no more failures than one voter less. Add or remove one.'
     ],
-    [
-      'members',
-      byRule('unreachable'),
-      members.unreachable > 0 ? `unreachable: ${members.names.join(', ')}` : `all ${members.total} reachable`,
-      `Check them with: hivemind member list.${hasNoQuorum(status)
-        ? ''
-        : ' Remove nodes that will not return: hivemind node remove NAME.'}`
-    ]
+    byRule('unreachable', 'members',
+      members.unreachable > 0 ? `unreachable: ${members.names.join(', ')}` : `all ${members.total} reachable`)
   ]
   for (const { name, addresses, error } of addressErrors) {
     const from = name === status.name ? 'by other nodes' : 'from here'
     rows.push([`address of ${name}`, 'warning', `${addresses.join(', ')} cannot be reached ${from}: ${error}`,
       `Open the port in its firewall, or restart ${name} with another address: hivemind agent start --advertise ADDR.`])
   }
-  for (const { role, capability } of unmet) {
-    const remedy = 'Enable a role with that capability, or start the nodes that hold one: hivemind role list.'
-    rows.push([`role ${role}`, byRule('capability-missing'), `requires ${capability}, which no node provides`, remedy])
-  }
+  for (const { role, capability } of unmet)
+    rows.push(byRule('capability-missing', `role ${role}`, `requires ${capability}, which no node provides`))
   if (joinsWaiting > 0) {
     rows.push(['joins', 'warning', `${joinsWaiting} waiting for approval`,
       'Approve or deny them: hivemind join-request list.'])
@@ -228,17 +235,16 @@ function releaseAndClock ({ agent, unknownEntries }: Status, now: number): Check
 }
 
 /** A jump of the system clock is a warning until the agent has adopted the new time, and for at least an hour. */
-function clockRow ({ startedAt, clockStep: step }: Status['agent'], now: number): CheckRow {
+function clockRow ({ startedAt, clockStep: jump }: Status['agent'], now: number): CheckRow {
   const remedy = 'Use NTP. A wrong time of less than ten minutes has no effect on jobs and log entries.'
-  if (step == null || (step.used && Math.abs(now - Date.parse(step.at)) > 3_600_000))
+  if (jump == null || (jump.used && Math.abs(now - Date.parse(jump.at)) > 3_600_000))
     return ['clock', Date.parse(startedAt) > now + 60_000 ? 'warning' : 'ok', new Date(now).toISOString(), remedy]
-  const by = `${step.byMs < 0 ? 'back' : 'forward'} by ${formatDuration(Math.abs(step.byMs))}`
-  return ['clock', 'warning', `the system clock stepped ${by} at ${step.at}`, remedy]
+  const by = `${jump.byMs < 0 ? 'back' : 'forward'} by ${formatDuration(Math.abs(jump.byMs))}`
+  return ['clock', 'warning', `the system clock stepped ${by} at ${jump.at}`, remedy]
 }
 
 function diskAndLoad (status: Status): CheckRow[] {
   const { agent } = status
-  const remedy = 'The agent repairs this. If it happens again, check the disk.'
   return [
     [
       'memory',
@@ -259,10 +265,15 @@ function diskAndLoad (status: Status): CheckRow[] {
       agent.eventLoopDelayMs > LOOP_DELAY_MAX_MS ? 'warning' : 'ok',
       `p99 delay ${Math.round(agent.eventLoopDelayMs)} ms`,
       'The machine is overloaded, which can cause elections.'
-    ],
-    ...agent.diskNotes.map((note): CheckRow => ['disk note', 'warning', note, remedy])
+    ]
   ]
 }
+
+/** The verdict sends the reader here for a note that is only a warning. */
+const diskNoteRows = ({ reasons }: Verdict): readonly CheckRow[] => reasons.filter(({ rule }) => rule === 'disk')
+  .map(({ severity, text, remedy, steps }) => severity === 'critical'
+    ? ['disk note', 'failing', text, steps ?? remedy]
+    : ['disk note', 'warning', text, 'The agent repairs this. If it happens again, check the disk.'])
 
 function joinRemedy ({ joining }: Status): string {
   if (joining?.step === 'catch-up') {
@@ -275,13 +286,9 @@ function joinRemedy ({ joining }: Status): string {
 }
 
 /** What to do about the voters. Without a quorum, no command can add or remove one. */
-function quorumRemedy ({ phase, quorum: { reachable, needed, voters } }: Status): string {
-  if (phase === 'joining') return 'This agent knows the voters and the leader once it has joined.'
-  if (reachable < needed) {
-    return 'See which voters this agent does not reach: hivemind cp peers. Start them, or repair the network if they ' +
-      'are up. If their disks are lost for good, stop this agent and run: hivemind recover plan DATA_DIRECTORY'
-  }
-  if (reachable < voters)
-    return 'Start the voters that are down: hivemind cp peers. Replace one that is lost: hivemind cp replace OLD NEW.'
-  return 'This agent reaches all voters, so wait a few seconds for the election, and run doctor again.'
+function quorumRemedy (status: Status, meta: Meta): readonly Step[] {
+  const { phase, quorum: { reachable, needed } } = status
+  if (phase === 'joining') return [step('This agent knows the voters and the leader once it has joined.')]
+  const works = status.leader !== null && !status.degraded && reachable >= needed
+  return works ? voterSteps(status) : quorumProblem(status, meta).steps
 }

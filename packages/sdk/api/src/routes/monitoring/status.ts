@@ -20,6 +20,7 @@ const agentFacts = z.object({
   eventLoopDelayMs: milliseconds.meta({ description: '99th percentile since the agent started.' }),
   diskNotes: z.array(z.string())
     .meta({ description: 'Problems of the data directory, such as repaired damage or a full disk.' }),
+  diskFull: z.string().optional().meta({ description: 'The one of these notes which says that the disk is full.' }),
   clockStep: z.object({
     at: time, byMs: z.int(),
     used: z.boolean().meta({ description: 'Whether jobs and log entries use the new time.' })
