@@ -25,8 +25,8 @@ export const doctor: DoctorExtension = {
 }
 
 function notEnabledRow (): CheckRow {
-  const { remedy } = problem('backups-stopped', `role/${BACKUP_ROLE}`, { lacks: 'repository' })
-  return ['backups', 'warning', 'not enabled, so there is no repository', remedy]
+  const { steps } = problem('backups-stopped', `role/${BACKUP_ROLE}`, { lacks: 'repository' })
+  return ['backups', 'warning', 'not enabled, so there is no repository', steps]
 }
 
 async function listOf<Item> (client: Client, name: string, ask: string): Promise<readonly Item[]> {
