@@ -24,7 +24,7 @@ function ofRoute (route: RouteName): Right {
 const OTHERS: ReadonlyArray<readonly [Right | undefined, readonly string[]]> = [
   [{ needs: 'root', ownNode: true }, [
     'agent run', 'agent start', 'agent stop', 'agent reset', 'init', 'join', 'backup restore', 'recover inspect',
-    'recover plan', 'recover apply'
+    'recover plan', 'recover apply', 'setup'
   ]],
   [{ needs: 'admin', ownNode: true }, ['agent https', 'leave']],
   // Operators may write resources, but not of these kinds.
@@ -34,6 +34,8 @@ const OTHERS: ReadonlyArray<readonly [Right | undefined, readonly string[]]> = [
     'access-token list', 'service list', 'dns check'
   ]],
   [ofRoute('problem-list'), ['problems']],
+  [ofRoute('debug-set'), ['debug log-level', 'debug trace']],
+  [ofRoute('problem-mute'), ['problems mute', 'problems unmute']],
   [ofRoute('why'), ['why']],
   [ofRoute('role-update'), ['upgrade finish', 'node add']],
   [shippedPermission('hivemind-deployer', 'app-apply'), ['apply', 'plan']],

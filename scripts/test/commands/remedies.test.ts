@@ -33,7 +33,8 @@ const commands = nodes.filter(ts.isTaggedTemplateExpression).filter(({ tag }) =>
 t.test('the program accepts every declared command', async t => {
   const refused: string[] = []
   for (const { words, label } of commands) {
-    const refusal = await refusalOf(words.slice(1), true)
+    // This placeholder stands for options that the user chooses, and is no operand.
+    const refusal = await refusalOf(words.slice(1).filter(word => word !== 'OPTIONS'), true)
     if (refusal !== null) refused.push(`${label}: ${refusal}`)
   }
   t.ok(commands.length > 100, 'the commands are found')

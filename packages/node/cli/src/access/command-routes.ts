@@ -4,7 +4,7 @@ import { usageError } from '@hivemind/command'
 
 /** Nouns of commands whose routes have another one. */
 const NOUNS: Readonly<Record<string, string>> = {
-  node: 'member', voter: 'control-plane', cp: 'control-plane', setting: 'config', problems: 'problem'
+  node: 'member', voter: 'control-plane', cp: 'control-plane', setting: 'config'
 }
 /** Verbs of commands whose routes have another one. */
 const VERBS: Readonly<Record<string, readonly string[]>> = {
