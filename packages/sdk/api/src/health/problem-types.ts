@@ -22,7 +22,7 @@ export type SupplyKind = keyof typeof SUPPLIES
 export const reserveOf = (kind: SupplyKind, total: number): number =>
   Math.min(SUPPLIES[kind].share * total, SUPPLIES[kind].enough)
 
-interface AbsentNode {
+export interface AbsentNode {
   readonly node: string
   readonly isVoter: boolean
   readonly hasData: boolean
@@ -30,7 +30,7 @@ interface AbsentNode {
   readonly shutOutEpoch?: number | undefined
 }
 /** All that a status tells of absent nodes. */
-interface AbsentNodes { readonly count: number, readonly names: readonly string[], readonly hasQuorum: boolean }
+export interface AbsentNodes { readonly count: number, readonly names: readonly string[], readonly hasQuorum: boolean }
 
 function absenceText ({ node, isVoter, wasStopped, shutOutEpoch }: AbsentNode): string {
   const who = `${isVoter ? 'voter' : 'node'} ${node}`

@@ -45,7 +45,7 @@ const CREDENTIALS = {
   'access-token': 'the access token'
 } as const
 
-interface Expiry {
+export interface Expiry {
   readonly kind: keyof typeof CREDENTIALS
   /** Of the token, or of the certificate's node. */
   readonly name: string

@@ -3,7 +3,7 @@ import { defineProblem, hivemind, step } from '@hivemind/base'
 
 const NAMES_MAX = 12
 
-interface DebugSwitch { readonly node: string, readonly until: string | null }
+export interface DebugSwitch { readonly node: string, readonly until: string | null }
 
 export const NODE_TYPES = {
   'relayed': defineProblem({

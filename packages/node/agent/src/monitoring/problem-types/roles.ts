@@ -32,7 +32,7 @@ function faultSteps ({ role, node, fault, missingPackages, update }: RoleFault):
   return [...repair, step('If the update is the cause, go back: ', hivemind`role update ${role} --rollback`)]
 }
 
-interface Unserved {
+export interface Unserved {
   readonly role: string
   /** The role that has to be enabled to get this one; null if it is enabled, and no node has its tags. */
   readonly toEnable: string | null

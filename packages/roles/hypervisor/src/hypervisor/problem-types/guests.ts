@@ -19,8 +19,8 @@ export interface GuestStatus {
   readonly code?: ProblemCode | undefined
 }
 
-interface OnNode<Guest = Vm> { readonly vm: Guest, readonly node: string }
-interface Fault<Guest = Vm> extends OnNode<Guest> { readonly why: string }
+export interface OnNode<Guest = Vm> { readonly vm: Guest, readonly node: string }
+export interface Fault<Guest = Vm> extends OnNode<Guest> { readonly why: string }
 export type DeletedFile = Readonly<Record<'title' | 'device' | 'file', string>>
 
 /** A restore whose backup is damaged never ends by itself. @param name - of the resource that it would replace */

@@ -3,10 +3,10 @@ import { defineProblem, type Step, step } from '@hivemind/role'
 import type { Flow } from '../networks/watch/drops.ts'
 import type { Route } from '../networks/watch/routes.ts'
 
-interface OfNetwork { readonly network: string, readonly node: string }
-interface ForeignRoutes { readonly routes: readonly Route[], readonly isInUse: boolean }
+export interface OfNetwork { readonly network: string, readonly node: string }
+export interface ForeignRoutes { readonly routes: readonly Route[], readonly isInUse: boolean }
 
-interface BrokenTunnel {
+export interface BrokenTunnel {
   readonly ends: readonly string[]
   readonly port: number
   /** The MTU that works between its ends; null if no packet passes. */

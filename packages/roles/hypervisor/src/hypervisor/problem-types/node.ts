@@ -2,7 +2,7 @@
 import { defineProblem, hivemind, step } from '@hivemind/role'
 import { NEARLY_FULL_PERCENT } from '../os/storages.ts'
 
-interface Fault { readonly node: string, readonly why: string }
+export interface Fault { readonly node: string, readonly why: string }
 
 export const nodeProblemTypes = {
   'storage-full': defineProblem({

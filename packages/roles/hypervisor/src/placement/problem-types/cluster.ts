@@ -5,7 +5,7 @@ import { TRANSFER_SECRET } from '../../shared/transfer-secret.ts'
 
 const NAMES_SHOWN = 3
 
-interface OfNodes { readonly nodes: readonly string[] }
+export interface OfNodes { readonly nodes: readonly string[] }
 
 export const clusterProblemTypes = {
   'fence-fails': defineProblem({

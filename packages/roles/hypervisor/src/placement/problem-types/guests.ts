@@ -3,7 +3,7 @@ import { defineProblem, hivemind, type Step, step } from '@hivemind/role'
 import { showCommand, titleOf } from '../../shared/advice.ts'
 import type { Vm } from '../../shared/vm.ts'
 
-interface UnmetOrder {
+export interface UnmetOrder {
   readonly vm: Vm
   readonly why: string
   /** It should run, and does not. */
@@ -23,7 +23,7 @@ function orderRemedy ({ vm, absentNode, recovery }: UnmetOrder): readonly Step[]
   ]
 }
 
-interface KeptCopy {
+export interface KeptCopy {
   readonly id: string
   readonly name: string
   readonly node: string

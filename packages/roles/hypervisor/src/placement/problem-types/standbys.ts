@@ -4,10 +4,10 @@ import { defineProblem, hivemind, type Step, step } from '@hivemind/role'
 import { formatMoment } from '@hivemind/system'
 import type { Volume } from '../../shared/vm.ts'
 
-interface Fault { readonly volume: string, readonly why: string }
-interface OfStandby { readonly volume: string, readonly node: string }
+export interface Fault { readonly volume: string, readonly why: string }
+export interface OfStandby { readonly volume: string, readonly node: string }
 
-interface LostVolume {
+export interface LostVolume {
   readonly volume: string
   /** The other volumes of its containers. */
   readonly others: readonly string[]
@@ -18,7 +18,7 @@ interface LostVolume {
   readonly recovery: readonly Step[] | undefined
 }
 
-interface LateStandby extends OfStandby {
+export interface LateStandby extends OfStandby {
   readonly receivedAt: number | null
   readonly failure: string
   readonly isReachable: boolean
