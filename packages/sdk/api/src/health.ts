@@ -11,7 +11,9 @@ import type { ClusterProblem, ProblemGroup, ProblemSummary } from './routes/moni
 import type { Status } from './routes/monitoring/status.ts'
 import type { Meta } from './schemas/envelope.ts'
 
-export { reserveOf, SHARED_TYPES, SPACE_MIN_BYTES, type SupplyKind, sharedProblem } from './health/problem-types.ts'
+export {
+  type AbsentNode, type AbsentNodes, reserveOf, SHARED_TYPES, SPACE_MIN_BYTES, type SupplyKind, sharedProblem
+} from './health/problem-types.ts'
 
 /** Why a cluster is not healthy. */
 export interface Reason {
