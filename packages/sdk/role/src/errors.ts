@@ -115,6 +115,9 @@ export const errors = defineErrors({
 
 export const errorOf = errorFactory({ ...sharedErrors, ...errors })
 
+/** The refusal of an ask that no token permits. */
+export class RootNeededError extends HivemindError {}
+
 /** An error as it goes between an agent and a role. Only its sender knows whether something was changed. */
 export interface Refusal {
   readonly code: string

@@ -72,9 +72,6 @@ const WHO = { viewer: 'a viewer', operator: 'an operator', admin: 'an admin' } a
 
 const ROOT = 'root on the node that answers'
 
-/** Whether the message of a refusal says that no token would do. */
-export const demandsRoot = (message: string): boolean => message.includes(` needs ${ROOT}`)
-
 /** @returns who may send the ask, for an error message; null if the caller may */
 export function missingRight (
   { needs, ownNode = false }: Pick<AskPermission, 'needs' | 'ownNode'>,

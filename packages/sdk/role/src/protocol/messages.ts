@@ -223,8 +223,10 @@ export const fromRole = z.discriminatedUnion('type', [
    */
   z.object({
     type: z.literal('answered'), id: index, value: z.unknown(),
-    refusal: error.extend({ notFound: z.boolean().optional(), issue: z.object({ field: text, text }).optional() })
-      .nullable(),
+    refusal: error.extend({
+      notFound: z.boolean().optional(), needsRoot: z.boolean().optional(),
+      issue: z.object({ field: text, text }).optional()
+    }).nullable(),
     streams: z.boolean().optional(), isList: z.boolean().optional(), written: position.optional(),
     losses: z.array(text).optional()
   }),

@@ -5,7 +5,7 @@
 import { HivemindError } from '@hivemind/base'
 import { type Ask, type Caller, namedAsks, requireApp } from '../definition/asks.ts'
 import type { Role } from '../definition/definition.ts'
-import { roleError } from '../errors.ts'
+import { errorOf, RootNeededError, roleError } from '../errors.ts'
 import { describeIssue } from '../manifest/manifest.ts'
 import { type AskRight, missingRight, scopeRefusal } from '../manifest/permissions.ts'
 import type { AskTerms } from '../protocol/messages.ts'
@@ -32,7 +32,9 @@ export function checkAsk (
   const demand = (needs: AskRight | undefined, when = ''): void => {
     const ownNode = ask.ownNode === true && asker?.scope === undefined // A deployer is not advised to become root.
     const missing = needs === undefined || asker === undefined ? null : missingRight({ ownNode, needs }, asker)
-    if (missing !== null) throw roleError('HIVE_ROLE_FORBIDDEN', `"${name}" of role ${role}${when} needs ${missing}`)
+    if (missing === null) return
+    const details = errorOf('HIVE_ROLE_FORBIDDEN', `"${name}" of role ${role}${when} needs ${missing}`)
+    throw needs === 'root' ? new RootNeededError(details) : new HivemindError(details)
   }
   const { permission, scope } = asker ?? {}
   const refusal = scope === undefined ? null : scopeRefusal(ask, scope)

@@ -6,7 +6,7 @@
  */
 import { EXIT } from '@hivemind/base'
 import { limitLosses } from '../definition/losses.ts'
-import { roleError } from '../errors.ts'
+import { RootNeededError, roleError } from '../errors.ts'
 import {
   CHECK_RESOURCE, checkedResource, END_STREAM, FOR_UPDATE, type FromAgent, type FromRole, LIST_COMMANDS, LIST_METRICS,
   LIST_PROBLEMS, NEXT_VALUES, OFFER_SLEEP, ROLE_LINE_MAX
@@ -50,7 +50,10 @@ export class AskServer {
       const mayChange = !message.readsOnly && message.dryRun !== true
       const hasBegun = writes.written !== undefined || (mayChange && (isDone || isInterruption(error)))
       const { code, message: text, exit, changed, issue } = (hasBegun ? afterChanges(error) : askError(error)).details
-      const refusal = { code, message: text.slice(0, 4_000), changed, notFound: exit === EXIT.notFound }
+      const refusal = {
+        code, message: text.slice(0, 4_000), changed, notFound: exit === EXIT.notFound,
+        ...error instanceof RootNeededError && { needsRoot: true }
+      }
       return { type: 'answered', id, value: null, refusal: { ...refusal, ...issue && { issue } } }
     }
   }

@@ -10,7 +10,11 @@ import { Runner } from '../../src/runner/runner.ts'
 type Values = (context: Context<unknown>) => AsyncGenerator<unknown>
 const streaming = (values: Values): Role => defineRole({
   name: 'counter', version: '1.0.0', holders: 'one', config: z.object({}), select: () => 0, reconcile () {},
-  asks: { count: defineAsk(z.object({}), (_input, context) => values(context)) }
+  asks: {
+    count: defineAsk(z.object({}), (_input, context) => values(context)),
+    reset: defineAsk(z.object({}), () => null, { needs: 'admin', ownNode: true }),
+    wipe: defineAsk(z.object({}), () => null, { needs: 'root' })
+  }
 })
 
 /** The role's side of the connection to its agent. */
@@ -36,8 +40,17 @@ function serve (t: Test, values: Values) {
     t.match(await send('count'), { streams: true, refusal: null })
     return id
   }
-  return { runner, send, next, open }
+  return { runner, server, send, next, open }
 }
+
+t.test('a refusal tells the agent whether only root may send the ask', async t => {
+  const { server } = serve(t, async function * () {})
+  for (const [ask, needsRoot] of [['wipe', true], ['reset', undefined]] as const) {
+    const message = { type: 'ask', id: 1, ask, input: {}, readsOnly: false, asker: { permission: 'operator' } }
+    const { refusal } = await server.answer(message as FromAgent & { type: 'ask' })
+    t.strictSame([refusal?.code, refusal?.needsRoot], ['HIVE_ROLE_FORBIDDEN', needsRoot], ask)
+  }
+})
 
 t.test('the harness returns the generator of a streamed answer', async t => {
   const cluster = harness(streaming(async function * () { yield * [1, 2] })).grant()

@@ -6,7 +6,8 @@ import { type ErrorDetails, EXIT, errorFactory, HivemindError } from '@hivemind/
 import { errorFromCode } from '@hivemind/control'
 import { errors as kernelErrors } from '@hivemind/kernel'
 import {
-  type ActionRequest, type ActionResult, type FromAgent, type FromRole, type LogPosition, roleErrorOf, roleErrors
+  type ActionRequest, type ActionResult, type FromAgent, type FromRole, type LogPosition, RootNeededError,
+  roleErrorOf, roleErrors
 } from '@hivemind/role/protocol'
 import { ROLE_SHARES } from '../../calls/shares.ts'
 
@@ -57,8 +58,9 @@ export class PendingCalls {
     const call = this.#calls.get(id)
     if (error !== null) {
       const details = { ...detailsOf(error), ...error.issue && { issue: error.issue } }
-      const { changed = details.changed, notFound } = error
-      call?.reject(new HivemindError({ ...details, changed, ...notFound === true && { exit: EXIT.notFound } }))
+      const { changed = details.changed, notFound, needsRoot } = error
+      const reported = { ...details, changed, ...notFound === true && { exit: EXIT.notFound } }
+      call?.reject(needsRoot === true ? new RootNeededError(reported) : new HivemindError(reported))
     } else if (streams === true) call?.resolve(new StreamedAnswer(id, isList === true))
     else call?.resolve((written ?? losses) === undefined ? value : new WrittenAnswer(value, written, losses))
   }

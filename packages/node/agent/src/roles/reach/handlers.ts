@@ -6,8 +6,8 @@ import { type Claimant, type ErrorDetails, HivemindError, type NodeId, readScope
 import { checkRemoteAsker, checkVoterOnly } from '@hivemind/control'
 import type { Contents } from '@hivemind/feed'
 import {
-  type Asker, type AskTerms, demandsRoot, END_STREAM, LIST_COMMANDS, type LogPosition, NEXT_VALUES, PERMISSIONS,
-  type RoleCommand, roleErrorOf, type StreamPage
+  type Asker, type AskTerms, END_STREAM, LIST_COMMANDS, type LogPosition, NEXT_VALUES, PERMISSIONS,
+  type RoleCommand, RootNeededError, roleErrorOf, type StreamPage
 } from '@hivemind/role/protocol'
 import { authorAt, callerIn } from '../../audit/actors.ts'
 import type { Audit } from '../../audit/audit-log.ts'
@@ -256,7 +256,8 @@ const answerAsks = (
     const denial = denialOf(error, denied, asker.permission === 'viewer' ? untrusted : null)
     if (denial === null) throw error
     recordError(denial.code)
-    throw new HivemindError(explained(denial, request.role, guard.nameOf(self), asker), { cause: error })
+    const needsRoot = error instanceof RootNeededError
+    throw new HivemindError(explained(denial, request.role, guard.nameOf(self), asker, needsRoot), { cause: error })
   }
 }
 
@@ -264,12 +265,14 @@ const answerAsks = (
  * Name the node in a denial, since the caller may not have chosen it. If the ask needs root, say that signing in will
  * not help. The hint is chosen here, because the process of a role sends none.
  */
-const explained = (denial: ErrorDetails, role: string, node: string, { scope }: Asker): ErrorDetails => ({
+const explained = (
+  denial: ErrorDetails, role: string, node: string, { scope }: Asker, needsRoot: boolean
+): ErrorDetails => ({
   ...denial, message: `${denial.message}; ${node} answered`,
   ...scope !== undefined && {
     hint: 'hivemind auth whoami shows what this token covers. For more, ask an admin of the cluster.'
   },
-  ...scope === undefined && demandsRoot(denial.message) && {
+  ...scope === undefined && needsRoot && {
     hint: 'No token permits this. Run it as root on a node that holds the role, and on a voter if the message says ' +
       `so. To give a node the role: hivemind node add NODE --role ${role}`
   }
