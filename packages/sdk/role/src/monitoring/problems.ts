@@ -3,7 +3,7 @@
  *
  * This file checks and limits them where they pass between processes and nodes.
  */
-import { MORE_PROBLEMS, type ProblemFields, problemFactory, remedyText, type Step } from '@hivemind/base'
+import { defineProblem, MORE_PROBLEMS, type ProblemFields, problemFactory, remedyText, type Step } from '@hivemind/base'
 import * as z from 'zod'
 import { describeIssue } from '../manifest/manifest.ts'
 
@@ -89,7 +89,16 @@ const nodeProblems =
 const bySeverity = (one: Pick<Problem, 'severity'>, other: Pick<Problem, 'severity'>): number =>
   SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity)
 
-const raise = problemFactory({ 'more-problems': MORE_PROBLEMS })
+/** Makes the problems that the SDK adds to those of a role. */
+export const sdkProblem = problemFactory({
+  'more-problems': MORE_PROBLEMS,
+  'role-failing': defineProblem({
+    about: ['role'], severity: 'critical',
+    meaning: "The role's health check fails. This only judges an update, and is never listed.",
+    cause: (failure: string) => failure,
+    remedy: () => [{ text: 'Correct the role, and update it again.' }]
+  })
+})
 
 /** Check what the `problems` of a role returned, and limit their number. @throws when one is invalid */
 export function readProblems (role: string, given: unknown): readonly CheckedProblem[] {
@@ -99,7 +108,7 @@ export function readProblems (role: string, given: unknown): readonly CheckedPro
   const next = sorted[ROLE_PROBLEMS_MAX]
   if (next === undefined) return sorted
   const rest = { owner: `role ${role}`, count: sorted.length - ROLE_PROBLEMS_MAX, severity: next.severity }
-  return [...sorted.slice(0, ROLE_PROBLEMS_MAX), problem.parse(raise('more-problems', `role/${role}`, rest))]
+  return [...sorted.slice(0, ROLE_PROBLEMS_MAX), problem.parse(sdkProblem('more-problems', `role/${role}`, rest))]
 }
 
 /** What the agent is told. If some problems are invalid, a last entry says why, and the valid ones still count. */

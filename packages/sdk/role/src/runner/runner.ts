@@ -11,7 +11,9 @@ import type { Role } from '../definition/definition.ts'
 import type { ReleaseReason, ResourceVerdict, ResourceWrite } from '../definition/hooks.ts'
 import { roleError } from '../errors.ts'
 import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
-import { type CheckedProblem, type ProblemReport, readProblems, reportProblems } from '../monitoring/problems.ts'
+import {
+  type CheckedProblem, type ProblemReport, readProblems, reportProblems, sdkProblem
+} from '../monitoring/problems.ts'
 import type { SleepConsent } from '../protocol/messages.ts'
 import type { Activity, ViewProgress } from '../protocol/progress.ts'
 import { locatedMessage, sourceLocation } from '../source-location.ts'
@@ -334,8 +336,8 @@ export class Runner {
     const { problems, health, manifest: { name } } = this.#role
     return await this.#collect(async context => {
       const [found = [], cause] = await Promise.all([problems?.(context), health?.(context).catch(locatedMessage)])
-      const failure = { type: 'role-failing', object: `role/${name}`, severity: 'critical', cause, remedy: 'None.' }
-      return readProblems(name, [...cause ? [failure] : [], ...found.filter(one => one.followsSettings !== true)])
+      const failures = cause ? [sdkProblem('role-failing', `role/${name}`, cause)] : []
+      return readProblems(name, [...failures, ...found.filter(one => one.followsSettings !== true)])
     })
   }
 
