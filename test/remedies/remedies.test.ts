@@ -1,5 +1,5 @@
 /**
- * Goal: each problem of a case has a remedy whose commands work, and a link that leads to a page of the console. Method:
+ * Goal: each raised problem has a remedy whose commands work, and a link that leads to a page of the console. Method:
  * three real agents with all shipped roles, in networks of their own. A type that is quick to cause is raised there;
  * the others come from the real function that finds them. All commands are typed on the real cluster.
  *
