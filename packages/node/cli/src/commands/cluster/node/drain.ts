@@ -1,5 +1,6 @@
 /** What `node drain` says first, and what it waits for: the roles and the data of a node must move to other nodes. */
-import type { Client } from '@hivemind/api'
+import type { Client, ClusterProblem } from '@hivemind/api'
+import { underCauses } from '@hivemind/api/health'
 import { type Context, pause } from '@hivemind/command'
 import type { DrainForecast } from '@hivemind/command/clients'
 import { announce } from '@hivemind/command/input'
@@ -61,7 +62,22 @@ export async function waitForHandover (
 const DATA_POLL_MS = 500
 /** The wait ends early when all remaining data has had a problem for this long. */
 const PROBLEM_MS = 10_000
-const KEPT = 'the node keeps earlier disks of it, which wait for a decision: hivemind vm disks'
+
+const SEVERITIES = ['info', 'warning', 'critical'] as const
+
+/** A mute removes no obstacle. Of two equally severe problems, a side issue is the lesser one. */
+const weightOf = ({ severity, muted, impact }: ClusterProblem): number =>
+  2 * SEVERITIES.indexOf(muted?.severity ?? severity) + Number(impact !== 'aside')
+
+/** For each object its worst problem in words, after the root cause of that problem. */
+export function obstaclesOf (problems: readonly ClusterProblem[]): ReadonlyMap<string, string> {
+  const roots = new Map(underCauses(problems).flatMap(({ problem, effects }) => effects.map(one => [one, problem])))
+  return new Map(problems.toSorted((one, other) => weightOf(one) - weightOf(other)).map(problem => {
+    const root = roots.get(problem)
+    const own = problem.type === 'kept-disks' ? `${problem.cause} (hivemind vm disks)` : problem.cause
+    return [problem.object, root === undefined ? own : `${root.object}: ${root.cause}; so ${own}`]
+  }))
+}
 
 /** Wait until a node has no data, or all that is left has a problem. @returns a sentence for each that is left */
 export async function waitForDataToMove (
@@ -77,9 +93,7 @@ export async function waitForDataToMove (
     if (data.length === 0) return []
     if (data.length !== before.length) progress.step(`waiting for ${listNames(data)}`)
     before = data
-    // The problem of kept disks may begin with those of another node.
-    const causes = new Map((await client.call('problem-list')).items.map(({ type, object, cause }) =>
-      [object, type === 'kept-disks' && !cause.startsWith(`${name} `) ? KEPT : cause]))
+    const causes = obstaclesOf((await client.call('problem-list')).items)
     const now = performance.now()
     if (data.some(one => !causes.has(one))) lastUnblockedAt = now
     if (now >= end || now - lastUnblockedAt > PROBLEM_MS || stop.aborted)
