@@ -7,7 +7,7 @@ import type { Context, Problem } from '@hivemind/role'
 import { backoffMs } from '@hivemind/system'
 import { openChannel, type Send } from './channels.ts'
 import { CHANNELS, type Channel, type Config } from './config.ts'
-import { type ClusterHealth, Delay, digestOf, keyOf, messageOf, type Notice, unsent } from './notices.ts'
+import { type ClusterHealth, Delay, digestOf, incidentsOf, keyOf, messageOf, type Notice, unsent } from './notices.ts'
 import { channelProblems } from './problems.ts'
 import { NOTICE, type NotifierView, type Sent } from './view.ts'
 
@@ -71,7 +71,9 @@ export class NotifierHolder {
 
   async #deliver (channel: Channel, outbox: Outbox, health: ClusterHealth, context: NotifierContext): Promise<void> {
     const { config, cluster, signal } = context
-    const due = outbox.delay.lasting(unsent(health, outbox.sent, config), this.#now(), config.afterSeconds * 1_000)
+    const changes = unsent(health, outbox.sent, config)
+    const lasting = outbox.delay.lasting(changes, this.#now(), config.afterSeconds * 1_000)
+    const due = incidentsOf(lasting, changes, health.problems ?? [])
     if (this.#now() < (outbox.failure?.retryAtMs ?? 0)) return
     try {
       if (outbox.mustReadSecret || outbox.send === undefined) {
@@ -80,10 +82,10 @@ export class NotifierHolder {
       }
       const { send } = outbox
       // The end of a problem with the severity `info` is not worth a message.
-      const told = due.filter(({ state, problem }) => state === 'began' || problem.severity !== 'info')
+      const told = due.filter(([{ state, problem }]) => state === 'began' || problem.severity !== 'info')
       if (send === null) outbox.sent.clear()
       else if (told.length > 0) outbox.refused = await send(messageOf(cluster, told))
-      if (send !== null) for (const notice of due) remember(channel, outbox, notice)
+      if (send !== null) for (const notice of due.flat()) remember(channel, outbox, notice)
       outbox.failure = null
     } catch (error) {
       signal.throwIfAborted()

@@ -25,15 +25,6 @@ export const keyOf = ({ role, type, object }: Identity): string => `${role} ${ty
 
 /** A higher number is more urgent. */
 const URGENCY: Readonly<Record<Severity, number>> = { info: 0, warning: 1, critical: 2 }
-/** A role, node or cluster with one of these problems cannot report fully, so its other problems may only seem over. */
-const SILENCING: ReadonlySet<string> = new Set([
-  'no-holder',
-  'role-failing',
-  'role-not-ready',
-  'problems-unknown',
-  'more-problems',
-  'unconfirmed'
-])
 
 /** The changes that have not been sent on a channel yet, however briefly they have lasted. */
 export function unsent (
@@ -50,7 +41,7 @@ export function unsent (
   // Without a quorum, only that is sent. This node may be the one that is cut off, while another holds the role.
   const began = problems.filter(problem => isNewOrWorse(problem) && (!degraded || problem.type === 'no-quorum'))
   const listed = new Set(problems.map(keyOf))
-  const silent = new Set(problems.filter(({ type }) => SILENCING.has(type)).map(({ object }) => object))
+  const silent = new Set(problems.filter(({ hidesOthers }) => hidesOthers === true).map(({ object }) => object))
   const isUnknown = ({ role, nodes }: Sent): boolean =>
     degraded ||
     silent.has('cluster') ||
@@ -80,6 +71,28 @@ export class Delay {
   }
 }
 
+/** A notice, and those of the problems that follow from its problem. */
+export type Incident = readonly [cause: Notice, ...effects: Notice[]]
+
+/**
+ * Group the due notices under their deepest unsent cause. That cause goes with them even if it is not due yet, because
+ * a symptom is often found first.
+ *
+ * @param changes - all that are unsent, including the due ones
+ */
+export function incidentsOf (
+  due: readonly Notice[], changes: readonly Notice[], problems: readonly ClusterProblem[]
+): readonly Incident[] {
+  const causes = new Map(problems.map(one => [keyOf(one), one.causedBy && keyOf(one.causedBy)]))
+  const waiting = new Map(changes.map(one => [keyOf(one.problem), one]))
+  function headOf (notice: Notice): Notice {
+    const chain = new Set([keyOf(notice.problem)])
+    for (const key of chain) chain.add(causes.get(key) ?? key)
+    return [...chain].flatMap(key => waiting.get(key) ?? []).at(-1) ?? notice
+  }
+  return [...Map.groupBy(due, headOf)].map(([head, all]) => [head, ...all.filter(one => one !== head)])
+}
+
 export interface Message {
   /** The same whenever these notices are sent, so that the receiver can drop a second copy. */
   readonly id: string
@@ -91,11 +104,25 @@ export interface Message {
 
 /** Chat services refuse long texts. */
 const TEXTS_MAX = 20
+const EFFECTS_MAX = 10
 
 export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 24)
 
-export function messageOf (cluster: Cluster, notices: readonly Notice[]): Message {
-  const rows = notices.map(({ state, problem }) => {
+function textOf ([{ state, problem }, ...effects]: Incident): string {
+  if (state === 'ended') return `resolved: ${problem.object}: ${problem.cause}`
+  const { severity, object, cause, remedy, nodes, causedBy } = problem
+  const named = effects.slice(0, EFFECTS_MAX).map(({ problem: one }) => `${one.object} (${one.severity}, ${one.type})`)
+  const more = effects.length > EFFECTS_MAX ? `, and ${effects.length - EFFECTS_MAX} more` : ''
+  return [
+    `${severity}: ${object}: ${cause}${nodes.length === 0 ? '' : ` (on ${nodes.join(', ')})`}`,
+    ...causedBy === undefined ? [] : [`This follows from ${causedBy.object} (${causedBy.type}).`],
+    remedy,
+    ...effects.length === 0 ? [] : [`It affects ${named.join(', ')}${more}.`]
+  ].join('\n  ')
+}
+
+export function messageOf (cluster: Cluster, incidents: readonly Incident[]): Message {
+  const rows = incidents.flat().map(({ state, problem }) => {
     const { role, type, object, severity, cause, nodes, since } = problem
     return {
       id: digestOf(`${cluster.id} ${keyOf(problem)} ${since} ${severity} ${state}`),
@@ -106,17 +133,16 @@ export function messageOf (cluster: Cluster, notices: readonly Notice[]): Messag
       severity,
       cause,
       remedy: 'remedy' in problem ? problem.remedy : '',
+      ...'causedBy' in problem && { causedBy: problem.causedBy },
       nodes,
       since: new Date(since).toISOString()
     }
   })
-  const texts = rows.slice(0, TEXTS_MAX).map(({ state, severity, object, cause, remedy, nodes }) => {
-    const place = nodes.length === 0 ? '' : ` (on ${nodes.join(', ')})`
-    return state === 'ended' ? `resolved: ${object}: ${cause}` : `${severity}: ${object}: ${cause}${place}\n  ${remedy}`
-  })
+  const texts = incidents.slice(0, TEXTS_MAX).map(textOf)
   const [headline = ''] = (texts[0] ?? '').split('\n')
   const subject = `${cluster.name}: ${rows.length > 1 ? `${rows.length} notices, first ` : ''}${headline}`
-  const more = rows.length > TEXTS_MAX ? [`and ${rows.length - TEXTS_MAX} more: hivemind problems`] : []
+  const untold = incidents.slice(TEXTS_MAX).flat().length
+  const more = untold > 0 ? [`and ${untold} more: hivemind problems`] : []
   return {
     id: digestOf(rows.map(({ id }) => id).join()), cluster: cluster.name, subject, notices: rows,
     text: [`Cluster ${cluster.name}`, ...texts, ...more].join('\n')

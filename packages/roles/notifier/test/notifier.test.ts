@@ -17,6 +17,7 @@ const ROUTE: ClusterProblem = {
   remedy: 'Start one.', since: 1_000, nodes: ['b'], nodeCount: 1
 }
 const ofAgent = (type: string, object: string): ClusterProblem => ({ ...ROUTE, role: '', type, object, nodes: [] })
+const hiding = (type: string, object: string): ClusterProblem => ({ ...ofAgent(type, object), hidesOthers: true })
 
 async function listen (t: Test, server: Server): Promise<number> {
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
@@ -69,6 +70,29 @@ t.test('a problem that lasts is sent once, again when it gets worse, and so is i
   t.same(node.resources, [])
 })
 
+const FULL = { ...ofAgent('disk-full', 'node/b'), cause: 'its disk is full', remedy: 'Free some space.' }
+const EFFECT = { ...ROUTE, causedBy: { role: '', type: 'disk-full', object: 'node/b' }, isCauseInferred: true }
+
+t.test('a cause heads the message and is sent once, although it was found after its effect', async t => {
+  const { hook, during } = await start(t)
+  await during(30, [ROUTE])
+  t.same(await during(600, [EFFECT, FULL]), ['began disk-full', 'began no-instance'])
+  t.same(hook.bodies.map(({ text }) => text.split('\n')), [[
+    'Cluster test', 'warning: node/b: its disk is full', '  Free some space.',
+    '  It affects route/shop (warning, no-instance).'
+  ]])
+})
+
+t.test('a cause that is muted or was sent before hides no notice', async t => {
+  const muted = { severity: 'warning', until: '', reason: 'known', by: 'order' } as const
+  for (const cause of [FULL, { ...FULL, muted }]) {
+    const { hook, during } = await start(t)
+    await during(90, [cause])
+    t.same(await during(90, [cause, EFFECT]), ['began no-instance'])
+    t.match(hook.bodies.at(-1)?.text, 'This follows from node/b (disk-full).')
+  }
+})
+
 t.test('the next holder sends the end of a problem, and not its beginning again', async t => {
   const first = await start(t)
   await first.during(90, [ROUTE])
@@ -81,12 +105,12 @@ t.test('a problem is not reported as resolved while its node or role cannot repo
   const { node, during } = await start(t)
   await during(90, [ROUTE])
   t.same(await during(600, [], false), [], 'no voter answers')
-  t.same(await during(600, [ofAgent('role-failing', 'role/nginx')]), ['began role-failing'])
+  t.same(await during(600, [hiding('role-failing', 'role/nginx')]), ['began role-failing'])
   node.apply({ members: [{ id: 'B', name: 'b', addresses: [], reachable: false }] })
   t.same(await during(600, []), ['ended role-failing'], 'its node is down')
   node.apply({ members: [] })
-  t.same(await during(600, [ofAgent('more-problems', 'node/b')]), ['began more-problems'])
-  t.same(await during(600, [ofAgent('more-problems', 'node/c')]),
+  t.same(await during(600, [hiding('more-problems', 'node/b')]), ['began more-problems'])
+  t.same(await during(600, [hiding('more-problems', 'node/c')]),
     ['began more-problems', 'ended no-instance', 'ended more-problems'], 'other nodes do not matter')
 })
 

@@ -1,9 +1,10 @@
 /**
- * What the resources of shipped roles depend on, for `hivemind why`. It is here and not in the roles, because it is
+ * What the resources of shipped roles depend on, to find root causes. It is here and not in the roles, because it is
  * needed most when a role is disabled, keeps crashing, or has stopped for lack of a quorum. Pure.
  *
  * Objects are named as problems name them: `route/shop.test`, `service/shop-web`, `app/shop/web`.
  */
+import { hivemind, type Step, step } from '@hivemind/base'
 
 export interface Dependency {
   readonly object: string
@@ -18,7 +19,7 @@ export interface Dependency {
 }
 
 /** An object that is out of service on purpose, such as a stopped guest. No role reports that as a problem. */
-export interface Halt { readonly object: string, readonly cause: string, readonly remedy: string }
+export interface Halt { readonly object: string, readonly cause: string, readonly steps: readonly Step[] }
 
 interface Row {
   readonly name: string
@@ -39,8 +40,8 @@ const textAt = (value: unknown, path: string): string => textsAt(value, path)[0]
 const links = (object: string, type: Dependency['type'], prefix: string, names: readonly string[]): Dependency[] =>
   names.map(name => ({ object, on: prefix + name, type }))
 
-const haltIf = (isHalted: boolean, object: string, cause: string, remedy: string): Halt[] =>
-  isHalted ? [{ object, cause, remedy }] : []
+const haltIf = (isHalted: boolean, object: string, cause: string, remedy: Step): Halt[] =>
+  isHalted ? [{ object, cause, steps: [remedy] }] : []
 
 /** The services of the release that serves, and of the one that is wanted. */
 function servicesOf (app: string, find: Find): ReadonlyArray<{ name: string, replicas: string, spec: unknown }> {
@@ -67,7 +68,7 @@ const application: Rule = ({ name: app }, find) => [
       ...links(object, 'part', `app/${app}/`, textsAt(spec, 'dependsOn.service')),
       ...links(object, 'part', 'vm/volume.', volumes),
       ...haltIf(replicas === '0' && textAt(spec, 'job') !== 'true', object, 'it is scaled to 0 replicas',
-        `Scale it up: hivemind app scale ${app} ${name}=1`)
+        step('Scale it up: ', hivemind`app scale ${app} ${name}=1`))
     ]
   })
 ]
@@ -95,7 +96,7 @@ const route: Rule = ({ name, definition, tags }, find) => {
       ]
     }),
     ...haltIf(textAt(definition, 'maintenance') !== '', object, 'it is in maintenance, and answers 503',
-      `End the maintenance: hivemind route change ${name} --maintenance ""`)
+      step('End the maintenance: ', hivemind`route change ${name} --maintenance ${''}`))
   ]
 }
 
@@ -116,7 +117,8 @@ const guest: Rule = ({ name, definition, tags }) => {
     return [
       ...ofAnyGuest,
       ...textsAt(definition, 'services.name').flatMap(service => links(`service/${service}`, 'part', '', [object])),
-      ...haltIf(isStopped, object, 'it is stopped, as it was ordered', `Start it: hivemind vm start ${name}`)
+      ...haltIf(isStopped, object, 'it is stopped, as it was ordered',
+        step('Start it: ', hivemind`vm start ${name}`))
     ]
   }
   // Its service does not miss a one-off run, a replica that was replaced, or a job that has done its work.
@@ -131,8 +133,9 @@ const user: Rule = ({ name, definition }) => {
   return [
     ...links(object, 'shared', 'role/', ['ssh-proxy']),
     ...haltIf(textAt(definition, 'enabled') === 'false', object, 'the user is disabled',
-      `Let the user in again: hivemind user enable ${name}`),
-    ...haltIf(suspended !== '', object, `the user is suspended: ${suspended}`, `See hivemind user show ${name}`)
+      step('Let the user in again: ', hivemind`user enable ${name}`)),
+    ...haltIf(suspended !== '', object, `the user is suspended: ${suspended}`,
+      step('See ', hivemind`user show ${name}`))
   ]
 }
 

@@ -16,7 +16,6 @@ export {
   type CommandPermission, commandPermission, permissionOfLine, permissionText, shippedPermission
 } from './permissions.ts'
 export type { DeclaredProblem, Property, Served, ShippedRole } from './shipped-role.ts'
-export { isSideIssue } from './side-issues.ts'
 export { SHIPPED_ROLES }
 
 /** The shipped role whose code a source names; undefined for a team's role. */

@@ -13,7 +13,7 @@ export interface Finding extends Omit<NodeProblem, 'since'> {
 }
 
 /** A problem as one node reports it. */
-export type NodeProblem = Omit<ClusterProblem, 'nodes' | 'nodeCount' | 'causedBy' | 'muted'>
+export type NodeProblem = Omit<ClusterProblem, 'nodes' | 'nodeCount' | 'causedBy' | 'isCauseInferred' | 'muted'>
 
 export { keyOf }
 

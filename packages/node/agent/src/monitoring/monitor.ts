@@ -22,6 +22,8 @@ import type { RefusedCopy } from '../copies/copy-guard.ts'
 import type { Rollback } from '../copies/disk-stamp.ts'
 import { WRITE_MS } from '../secrets/writes.ts'
 import { diskShortage } from '../storage/disk-full.ts'
+import type { CandidateCache } from './causes/candidate-cache.ts'
+import type { Candidates } from './causes/links.ts'
 import { clusterFindings } from './cluster-findings.ts'
 import { copyFindings, rollbackFindings } from './copy-findings.ts'
 import { decodeEvidence, type MissingEvidence } from './evidence/evidence-fact.ts'
@@ -30,7 +32,7 @@ import { OwnEvidence, type RoleStatus } from './evidence/own-evidence.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { HostWatch, type HostWatchOptions } from './host/host-watch.ts'
 import { type Checks, findingsOf, Readings } from './host/readings.ts'
-import { isOfDisabledRole, mayReport, mergeProblems, type Report } from './merge.ts'
+import { isOfDisabledRole, mayReport, mergeProblems, type Report, withTraits } from './merge.ts'
 import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
 import {
   cutOffFindings, type HttpsState, nodeFindings, openFileFindings, processFindings, relayFindings
@@ -88,6 +90,7 @@ export class Monitor {
   readonly #recoveryKey = new RecoveryKeyCheck()
   readonly #muteIndex = new MuteIndex()
   readonly #limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, 'utf8') : ''
+  #causes: CandidateCache | null = null
   #own: readonly NodeProblem[] = []
   #published = { problems: '[]', https: '' }
   /** Checks in a row at which this node has stored the facts of all nodes. */
@@ -145,7 +148,7 @@ export class Monitor {
   /** The problems of the cluster. Never rejects. */
   async problems (deadlineMs = Infinity): Promise<ClusterProblems> {
     const fromVoter = this.knowsAll ? null : await this.#askVoters(Math.min(VOTER_MS, deadlineMs / 2))
-    const problems = fromVoter ?? await this.knownProblems()
+    const problems = fromVoter?.map(one => withTraits(this.#options.kernel.control, one)) ?? await this.knownProblems()
     return { problems, complete: this.knowsAll || fromVoter !== null }
   }
 
@@ -162,9 +165,22 @@ export class Monitor {
       reports.push({ node: name, problems: problems.filter(problem => mayReport(kernel.control, id, problem)) })
     }
     const merged = mergeProblems(reports).filter(problem => !isOfDisabledRole(kernel.control, problem))
+      .map(problem => withTraits(kernel.control, problem))
+    const candidates = await this.#candidatesOf(merged)
     if (merged.length === 0) return merged
     const mutes = this.#muteIndex.mutes(kernel.control)
-    return withCausesAndMutes(merged, mutes, drainsIn(kernel.control), runtime.wallClock.now())
+    return withCausesAndMutes(merged, candidates, mutes, drainsIn(kernel.control), runtime.wallClock.now())
+  }
+
+  /** A healthy agent neither loads the ranking nor keeps its graph. */
+  async #candidatesOf (problems: readonly ClusterProblem[]): Promise<Candidates> {
+    if (problems.length < 2) {
+      this.#causes = null
+      return new Map()
+    }
+    const { CandidateCache } = await import('./causes/candidate-cache.ts')
+    this.#causes ??= new CandidateCache()
+    return this.#causes.candidates(this.#options.kernel, problems)
   }
 
   /** The metrics of the roles that this node holds. */

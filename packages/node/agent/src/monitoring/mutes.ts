@@ -8,8 +8,8 @@ import {
   type Control, isDraining, isUnreachable, type JournalPosition, MUTE_KIND, type Resource, resourcesSince
 } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
+import { type Candidates, withBestLinks, withStatedLinks } from './causes/links.ts'
 import { byUrgency, keyOf, RANKS } from './finding.ts'
-import { isNode, withCauses } from './merge.ts'
 
 /** The definition of a mute resource: the problem as it was when somebody muted it. */
 export interface Mute
@@ -35,9 +35,6 @@ const DRAIN_MS = 3_600_000
 const SPREAD_MS = 10_000
 /** The last time that RFC 3339 can write. */
 const TIME_MS_MAX = Date.UTC(9999, 11, 31)
-/** While a role, a node or the cluster has one of these, its other problems may last without being listed. */
-const SILENCING: ReadonlySet<string> =
-  new Set(['no-holder', 'role-failing', 'role-not-ready', 'problems-unknown', 'more-problems', 'unconfirmed'])
 
 export const mutesIn = (resources: Iterable<Row>): readonly StoredMute[] => [...resources]
   .filter(({ kind, definition }) => kind === MUTE_KIND && isMute(definition))
@@ -74,15 +71,15 @@ const untilOf = ({ resource, forMs }: StoredMute): number => Math.min(resource.c
 
 /** @returns the same problems with `causedBy` and `muted`, worst first */
 export function withCausesAndMutes (
-  problems: readonly ClusterProblem[], mutes: readonly StoredMute[], drains: Drains, now: number
+  problems: readonly ClusterProblem[], candidates: Candidates, mutes: readonly StoredMute[], drains: Drains, now: number
 ): readonly ClusterProblem[] {
   const ordered = new Map(mutes.filter(one => now < untilOf(one)).map(one => [keyOf(one), one]))
-  const linked = withCauses(problems.map(problem =>
-    mutedByUser(problem, ordered.get(keyOf(problem))) ?? mutedByDrain(problem, drains, now) ?? problem))
+  const linked = withStatedLinks(problems.map(problem =>
+    mutedByUser(problem, ordered.get(keyOf(problem))) ?? mutedByDrain(problem, drains, now) ?? problem), candidates)
   const effects = Map.groupBy(linked, ({ causedBy }) => causedBy && keyOf(causedBy))
   const withEffects = (cause: ClusterProblem): readonly ClusterProblem[] =>
     [cause, ...(effects.get(keyOf(cause)) ?? []).flatMap(effect => withEffects(mutedByCause(effect, cause) ?? effect))]
-  return (effects.get(undefined) ?? []).flatMap(withEffects).sort(byUrgency)
+  return withBestLinks((effects.get(undefined) ?? []).flatMap(withEffects).sort(byUrgency), candidates)
 }
 
 function mutedByUser (problem: ClusterProblem, seen: StoredMute | undefined): ClusterProblem | null {
@@ -90,6 +87,8 @@ function mutedByUser (problem: ClusterProblem, seen: StoredMute | undefined): Cl
   if (problem.nodeCount > seen.nodeCount || RANKS[problem.severity] < RANKS[seen.severity]) return null
   return muted(problem, { by: 'order', until: new Date(untilOf(seen)).toISOString(), reason: seen.reason })
 }
+
+const isNode = (object: string): boolean => object.startsWith('node/')
 
 const isAbsence = ({ role, type }: ClusterProblem): boolean => role === '' && type === 'unreachable'
 
@@ -133,7 +132,7 @@ export function endedMutes (
 ): ReadonlyArray<{ readonly resource: Row, readonly reason: string }> {
   const listed = new Set(problems.map(keyOf))
   const silent = new Set([
-    ...problems.filter(({ type }) => SILENCING.has(type)).map(({ object }) => object),
+    ...problems.filter(({ hidesOthers }) => hidesOthers === true).map(({ object }) => object),
     ...down.map(name => `node/${name}`)
   ])
   const mayLast = ({ role, nodes }: Mute): boolean =>

@@ -1,9 +1,9 @@
 /** The whole answer about one object: what is wrong now, the changes that led there, and what was wrong before. */
 import type { Cause, EndedProblem, Explanation } from '@hivemind/api'
 import { authorOf, type Entry, type History } from '../history/history.ts'
+import { type DependencyGraph, objectOf } from '../monitoring/causes/graph.ts'
+import { type Diagnosis, diagnose, type Suspect } from '../monitoring/causes/ranking.ts'
 import { timeText } from '../os/time.ts'
-import { type Diagnosis, diagnose, type Suspect } from './diagnosis.ts'
-import { type DependencyGraph, objectOf } from './graph.ts'
 import { type Clock, storiesFrom, storiesOf } from './stories.ts'
 import type { Subject } from './subjects.ts'
 

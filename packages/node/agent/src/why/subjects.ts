@@ -3,7 +3,7 @@ import type { NodeId } from '@hivemind/base'
 import { enableCommandOf } from '@hivemind/catalogue'
 import { keysOf, type Resource } from '@hivemind/control'
 import { authorOf, type Entry, type History, resourceOf, withoutConflicts } from '../history/history.ts'
-import { type DependencyGraph, objectOf, partsOf } from './graph.ts'
+import { type DependencyGraph, objectOf, partsOf } from '../monitoring/causes/graph.ts'
 
 const SUBJECTS_MAX = 10
 /** The latest entries of an object, among which its stories are chosen. */

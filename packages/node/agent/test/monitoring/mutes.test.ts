@@ -2,8 +2,12 @@
 import { MUTE_KIND, type Resource, recordChange } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import t from 'tap'
-import { mergeProblems } from '../../src/monitoring/merge.ts'
-import { type Drains, endedMutes, MuteIndex, mutesIn, withCausesAndMutes } from '../../src/monitoring/mutes.ts'
+import { candidatesOf } from '../../src/monitoring/causes/candidates.ts'
+import { DependencyGraph } from '../../src/monitoring/causes/graph.ts'
+import { withTraits } from '../../src/monitoring/merge.ts'
+import {
+  type Drains, endedMutes, MuteIndex, mutesIn, type StoredMute, withCausesAndMutes
+} from '../../src/monitoring/mutes.ts'
 
 const SEEN = {
   role: 'nginx',
@@ -22,8 +26,15 @@ const ROW = {
   definition: { ...SEEN, forMs: 60_000, reason: 'known' }
 }
 const STORED = mutesIn([ROW])
-const mutedAt = (problems: readonly ClusterProblem[], now: number) =>
-  withCausesAndMutes(problems, STORED, new Map(), now)
+/** A cluster without resources, so that problems have only the dependencies that they state. */
+const EMPTY = { resources: new Map(), kinds: new Map(), members: new Map(), roles: new Map(), secrets: new Map() }
+
+function listed (reported: readonly ClusterProblem[], mutes: readonly StoredMute[], drains: Drains, now: number) {
+  const problems = reported.map(one => withTraits(EMPTY, one))
+  const graph = new DependencyGraph(EMPTY as never, { problems, registrations: null, silent: null })
+  return withCausesAndMutes(problems, candidatesOf(problems, graph), mutes, drains, now)
+}
+const mutedAt = (problems: readonly ClusterProblem[], now: number) => listed(problems, STORED, new Map(), now)
 
 t.test('a muted problem is info, and comes after the others', async t => {
   const other = { ...PROBLEM, object: 'route/blog', since: 5 }
@@ -67,7 +78,7 @@ t.test('a resource of another kind or form mutes nothing', async t => {
 })
 
 t.test('a mute ends with its time or its problem, unless the problem may only be unreported', async t => {
-  const failing = { ...PROBLEM, role: '', type: 'role-failing', object: 'role/nginx' }
+  const failing = withTraits(EMPTY, { ...PROBLEM, role: '', type: 'role-failing', object: 'role/nginx' })
   for (const [what, problems, down, now, ends] of [
     ['it lasts', [PROBLEM], [], 30_000, false],
     ['it has ended', [], ['c'], 30_000, true],
@@ -89,7 +100,7 @@ const INCIDENT = [
 const DRAINED: Drains = new Map([['node/c', 0]])
 
 /** For each problem its object, severity, cause, and what has muted it. */
-const judged = (...given: Parameters<typeof withCausesAndMutes>): string[] => withCausesAndMutes(...given)
+const judged = (...given: Parameters<typeof listed>): string[] => listed(...given)
   .map(({ object, severity, causedBy, muted }) => `${object} ${severity} ${causedBy?.object ?? '-'} ${muted?.by ?? '-'}`)
   .sort()
 
@@ -127,7 +138,7 @@ t.test('problems of security and backups are for admins, and the mute of an oper
   for (const change of [
     { adminOnly: true }, { role: 'hivemind-backup' }, { role: '', type: 'log-forged' },
     { role: '', type: 'role-failing', object: 'role/hivemind-backup' }
-  ]) t.match(mergeProblems([{ node: 'b', problems: [{ ...PROBLEM, ...change }] }]), [{ adminOnly: true }])
+  ]) t.match(withTraits(EMPTY, { ...PROBLEM, ...change }), { adminOnly: true })
   t.equal(mutedAt([{ ...PROBLEM, adminOnly: true }], 1)[0]?.muted, undefined)
 })
 
@@ -157,4 +168,25 @@ t.test('a failing role explains its own problems only on the same node', async t
 t.test('what depends on an application is explained by a problem of one of its services', async t => {
   t.same(judged([about('route/a', ['app/shop']), about('app/shop/web', []), about('app/shop2', [])], [], new Map(), 1),
     ['app/shop/web warning - -', 'app/shop2 warning - -', 'route/a warning app/shop/web -'])
+})
+
+t.test('a mute does not spread to a problem whose cause is only inferred', async t => {
+  const full = { ...absent('c'), type: 'disk-full' }
+  const mutes = mutesIn([{ ...ROW, definition: { ...ROW.definition, ...full } as never }])
+  t.same(judged([full, about('vm/web', ['node/c'])], mutes, new Map(), 1),
+    ['node/c info - order', 'vm/web warning node/c -'])
+})
+
+t.test('a drain covers an outage that begins long after the warning that it names', async t => {
+  const late = about('route/shop', ['vm/web'], { severity: 'critical', since: HOUR_MS / 2 })
+  t.same(judged([about('vm/web', ['node/c']), late], [], DRAINED, HOUR_MS / 2),
+    ['route/shop critical vm/web drain', 'vm/web info - drain'])
+})
+
+t.test('only the role of a team decides the traits of its problems', async t => {
+  const claimed = { ...PROBLEM, impact: 'outage', hidesOthers: true } as const
+  const from = (type: string) => ({ roles: new Map([['nginx', { source: { type, at: 'nginx' } }]]) }) as never
+  t.strictSame(withTraits(from('package'), claimed), PROBLEM)
+  t.strictSame(withTraits(from('path'), claimed), claimed)
+  t.equal(withTraits(from('path'), { ...PROBLEM, type: 'more-problems' }).hidesOthers, true)
 })

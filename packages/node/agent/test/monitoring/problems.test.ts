@@ -65,6 +65,8 @@ t.test('a node that does not vote reports only about itself and the roles that i
     ['', 'role-failing', 'role/fleet', false],
     ['', 'disk-full', 'node/b', true],
     ['', 'disk-full', 'node/a', false],
+    ['', 'relayed', 'node/b', true],
+    ['', 'expires-soon', 'access-token/ci', false],
     ['', 'unreachable', 'node/b', false],
     ['', 'no-quorum', 'cluster', false],
     ['', 'more-problems', 'cluster', false]

@@ -1,7 +1,9 @@
-/** What `why` says is wrong now, and in which order. Uses a real log with the resources of an application. */
+/** The causes that `why` and `problems` name. Uses a real log with the resources of an application. */
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import t from 'tap'
 import { ScopedView } from '../../src/http/auth/scoped-view.ts'
+import { CandidateCache } from '../../src/monitoring/causes/candidate-cache.ts'
+import { withCausesAndMutes } from '../../src/monitoring/mutes.ts'
 import type { Test } from '../fixtures/disk.ts'
 import { MANIFEST } from '../http/fixtures/applied.ts'
 import { claimOf, LoggedCluster, NOON } from './logged-cluster.ts'
@@ -52,7 +54,7 @@ const ORDERS: ReadonlyArray<readonly [string, readonly ClusterProblem[], string]
     'node/a role/nginx vm/web route/shop.test'],
   ['a warning about a replica is a cause, and one about its node is not', [warning('node/a'), warning('vm/web')],
     'vm/web route/shop.test node/a'],
-  ['kept disks are no cause', [warning('vm/volume.shop_pg', { role: 'placement', type: 'kept-disks' })],
+  ['kept disks are no cause', [warning('vm/volume.shop_pg', { role: 'placement', impact: 'aside' })],
     'route/shop.test vm/volume.shop_pg'],
   ['a late backup is no cause', [warning('vm/web', { adminOnly: true })], 'route/shop.test vm/web'],
   ['what an unrelated role finds on a node is no cause', [critical('node/a', { role: 'ssh-proxy' })],
@@ -172,6 +174,53 @@ t.test('the ended problems are those of the object and of what it depends on', a
   t.same((await cluster.explain('shop.test'))[0]?.ended?.map(({ object }) => object), ['vm/db'])
 })
 
+const linksOf = (problems: readonly ClusterProblem[]): readonly string[] =>
+  problems.flatMap(({ type, causedBy, isCauseInferred }) =>
+    causedBy === undefined ? [] : `${type} ${isCauseInferred === true ? '~' : '='} ${causedBy.type}`).sort()
+
+const ON_A = { nodes: ['a'], nodeCount: 1 }
+const TUNNEL = [critical('tunnel/a/b', ON_A), critical('network/lan', { ...ON_A, dependsOn: ['tunnel/a/b'] })]
+const FIREWALL = critical('network/lan', { ...ON_A, type: 'firewall-drops' })
+const FULL = critical('node/a', { ...ON_A, type: 'disk-full' })
+
+/** `=` is a stated link, and `~` an inferred one. */
+const LINKS: ReadonlyArray<readonly [string, readonly ClusterProblem[], readonly string[]]> = [
+  ['a closed tunnel explains a route', [ROUTE, ...TUNNEL],
+    ['network/lan = tunnel/a/b', 'route/shop.test ~ tunnel/a/b']],
+  ['a foreign firewall explains a route', [ROUTE, FIREWALL], ['route/shop.test ~ firewall-drops']],
+  ['a dead database explains a route', [ROUTE, critical('app/shop/db')], ['route/shop.test ~ app/shop/db']],
+  ['a full disk explains a route', [ROUTE, FULL], ['route/shop.test ~ disk-full']],
+  ['a full disk explains a role on its node', [critical('role/nginx', ON_A), FULL], ['role/nginx ~ disk-full']],
+  ['a full disk explains no role on another node', [critical('role/nginx', { ...ON_A, nodes: ['b'] }), FULL], []],
+  ['a full disk explains no side issue, late backup or much older problem', [
+    FULL, warning('vm/web', { impact: 'aside' }), warning('app/shop', { adminOnly: true }),
+    warning('vm/cache', { since: NOON })
+  ], []],
+  ['a tunnel does not explain a firewall', [FIREWALL, ...TUNNEL], ['network/lan = tunnel/a/b']],
+  ['what is ranked after a problem does not explain it', [ROUTE, warning('node/a'), critical('vm/cache')], []]
+]
+
+for (const [title, problems, expected] of LINKS) {
+  t.test(`in the list of problems, ${title}`, async t => {
+    const cluster = await shop(t)
+    const definition = { replica: { application: 'shop', service: 'web' }, networks: [{ network: 'lan' }] }
+    cluster.change('vm/web', { definition })
+    const candidates = new CandidateCache().candidates({ control: cluster.control, topics: new Map() }, problems)
+    t.strictSame(linksOf(withCausesAndMutes(problems, candidates, [], new Map(), NOON)), expected)
+  })
+}
+
+t.test('causes are searched again only when the problems or the resources have changed', async t => {
+  const [cluster, cache] = [await shop(t), new CandidateCache()]
+  const find = (cause: ClusterProblem) =>
+    cache.candidates({ control: cluster.control, topics: new Map() }, [ROUTE, cause])
+  const countWith = (cause: ClusterProblem): number => [...find(cause).values()].flat().length
+  t.equal(find(critical('vm/web')), find(critical('vm/web', { cause: 'other words' })))
+  t.same([countWith(critical('vm/cache')), countWith(critical('vm/web'))], [0, 1])
+  cluster.remove('vm/web')
+  t.equal(countWith(critical('vm/web')), 0)
+})
+
 const SCOPE = { apps: ['shop'], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 }
 
 /** A change of the application `bank` has caused one of `shop`. The caller is a deployer of `shop`. */
@@ -231,4 +280,13 @@ t.test('a deployer sees its problems without their foreign causes, and without t
   ])
   t.strictSame(visible.map(({ object }) => object), ['app/shop', 'vm/web'])
   t.notMatch(JSON.stringify(visible), /bank/)
+})
+
+t.test('a deployer gets the best cause inside its applications', async t => {
+  const { control } = await shopBesideBank(t)
+  const outside = { causedBy: { role: '', type: FULL.type, object: FULL.object }, isCauseInferred: true }
+  const problems = [FULL, { ...ROUTE, ...outside }, critical('vm/web', outside)]
+  const visible = new ScopedView(SCOPE, control).problems(problems)
+  t.strictSame(linksOf(visible), ['route/shop.test ~ vm/web'])
+  t.strictSame(visible[1], critical('vm/web'))
 })

@@ -80,6 +80,8 @@ export interface ClusterProblem extends Omit<Problem, 'afterMs'> {
   readonly nodeCount: number
   /** The listed problem from which this one follows. */
   readonly causedBy?: { readonly role: string, readonly type: string, readonly object: string }
+  /** The cause follows from what the object needs, and not from `dependsOn`. Its mute does not cover this problem. */
+  readonly isCauseInferred?: boolean
   /** A muted problem sends no notices. Its severity is `info`, unless it is critical and follows from a drain. */
   readonly muted?: {
     /** The severity that it would have. */

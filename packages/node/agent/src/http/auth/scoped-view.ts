@@ -4,13 +4,13 @@
  */
 import { coversApp, hivemind, remedyText, step, type TokenScope } from '@hivemind/base'
 import { applicationOf, SHIPPED_ROLES } from '@hivemind/catalogue'
-import { dependenciesOf } from '@hivemind/catalogue/dependencies'
-import type { Resource } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { type Entry, History, type HistorySource, resourceOf } from '../../history/history.ts'
+import { candidatesOf } from '../../monitoring/causes/candidates.ts'
+import { type Definitions, DependencyGraph, definitionsOf, type Observations } from '../../monitoring/causes/graph.ts'
+import { withBestLinks, withStatedLinks } from '../../monitoring/causes/links.ts'
 import type { EndedEpisode } from '../../monitoring/problem-history.ts'
 import type { Applied } from '../../status/local-node.ts'
-import { objectOf } from '../../why/graph.ts'
 
 const ASK_ADMIN = [step('Ask an admin to run: ', hivemind`problems`)]
 /** The errors of backups have the address of the repository. */
@@ -22,36 +22,46 @@ export class ScopedView {
   /** The state with only the resources of these applications, and without secrets. */
   readonly control: Applied
   readonly #scope: TokenScope
-  readonly #resources: ReadonlyMap<string, Resource>
-  /** The objects that are no resources, such as the service behind a route. */
-  readonly #parts: ReadonlySet<string>
+  /** They also have the objects that are no resources, such as the service behind a route. */
+  readonly #definitions: Definitions
 
   constructor (scope: TokenScope, control: Applied) {
     const own = [...control.resources.values()].filter(one => coversApp(scope, applicationOf(one)))
     this.control = { ...control, resources: new Map(own.map(one => [one.id, one])), secrets: new Map() }
     this.#scope = scope
-    this.#resources = new Map(own.map(one => [objectOf(one), one]))
-    this.#parts = new Set(own
-      .flatMap(one => dependenciesOf(control.kinds.get(one.kind)?.role ?? '', one, name => this.#resources.get(name)))
-      .map(({ object }) => object))
+    this.#definitions = definitionsOf(this.control)
   }
 
   /** @param object - as problems name it, such as `app/shop/web` */
-  readonly has = (object: string): boolean => this.#resources.has(object) || this.#parts.has(object) ||
+  readonly has = (object: string): boolean =>
+    this.#definitions.resources.has(object) || this.#definitions.stated.has(object) ||
     coversApp(this.#scope, /^app\/([^/]+)/.exec(object)?.[1])
 
+  /** Their causes are found again, because the best one in the cluster may be outside this view. */
   problems (all: readonly ClusterProblem[]): readonly ClusterProblem[] {
-    return all.filter(({ object }) => this.has(object)).map(({ dependsOn, causedBy, muted, ...problem }) => ({
+    const problems = this.#visible(all)
+    const candidates = candidatesOf(problems, this.graph({ problems, registrations: null }))
+    return withBestLinks(withStatedLinks(problems, candidates), candidates)
+  }
+
+  graph ({ problems, registrations }: Omit<Observations, 'silent'>): DependencyGraph {
+    const seen = { problems: this.#visible(problems), registrations, silent: null }
+    return new DependencyGraph(this.control, seen, { isVisible: this.has, definitions: this.#definitions })
+  }
+
+  #visible (all: readonly ClusterProblem[]): readonly ClusterProblem[] {
+    const own = all.filter(({ object }) => this.has(object))
+    return own.map(({ dependsOn, causedBy, isCauseInferred, muted, ...problem }) => ({
       ...problem, ...isWithheld(problem.role) && WITHHELD, ...dependsOn && { dependsOn: dependsOn.filter(this.has) },
-      ...causedBy && this.has(causedBy.object) && { causedBy },
       ...muted && { muted: muted.by === 'order' ? muted : { ...muted, reason: 'its cause is known' } }
     }))
   }
 
   /** A route may have belonged to another application before, so what ended before its creation is left out. */
   ended (all: readonly EndedEpisode[]): readonly EndedEpisode[] {
+    const { resources } = this.#definitions
     return all
-      .filter(({ object, endedAt }) => this.has(object) && endedAt >= (this.#resources.get(object)?.createdAt ?? 0))
+      .filter(({ object, endedAt }) => this.has(object) && endedAt >= (resources.get(object)?.createdAt ?? 0))
       .map(one => isWithheld(one.role) ? { ...one, cause: WITHHELD.cause } : one)
   }
 

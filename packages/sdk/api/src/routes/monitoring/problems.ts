@@ -37,6 +37,8 @@ export const clusterProblem = z
     nodeCount: count,
     dependsOn: z.array(z.string()).optional().meta({ description: 'Objects whose problems would explain this one.' }),
     causedBy: identity.optional().meta({ description: 'The listed problem from which this one follows.' }),
+    isCauseInferred: z.boolean().optional()
+      .meta({ description: 'causedBy follows from what the object needs, not from dependsOn. It spreads no mute.' }),
     adminOnly: z.boolean().optional().meta({ description: 'It is about security or backups: only admins mute it.' }),
     muted: z.object({ severity, until: time, reason: z.string(), by: z.enum(['order', 'cause', 'drain']) }).optional()
       .meta({

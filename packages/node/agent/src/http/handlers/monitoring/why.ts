@@ -2,10 +2,10 @@
 import { errorOf } from '@hivemind/api'
 import { didYouMean, HivemindError, type TokenScope } from '@hivemind/base'
 import { History } from '../../../history/history.ts'
+import { DependencyGraph } from '../../../monitoring/causes/graph.ts'
 import { timeText } from '../../../os/time.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
 import { explain } from '../../../why/explanation.ts'
-import { DependencyGraph } from '../../../why/graph.ts'
 import type { Clock } from '../../../why/stories.ts'
 import { findSubjects, type Subject } from '../../../why/subjects.ts'
 import { askerOf } from '../../auth/authorisation.ts'
@@ -38,7 +38,7 @@ export const handlers: HandlersOf<'why'> = {
     ])
     const graph = own === undefined
       ? new DependencyGraph(node.control(), { problems, registrations, silent: silentNodes(node) })
-      : new DependencyGraph(own.control, { problems: own.problems(problems), registrations, silent: null }, own.has)
+      : own.graph({ problems, registrations })
     const ended = (own?.ended(past.ended) ?? past.ended).map(shownEnded)
     const mentioned = [...graph.mentioned(), ...ended.map(one => one.object)]
     const find: Find = async text => await findSubjects(text, history, graph, mentioned)

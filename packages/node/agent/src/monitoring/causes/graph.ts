@@ -3,12 +3,13 @@
  * catalogue adds what the definitions of shipped kinds refer to. Pure.
  */
 import type { Cause } from '@hivemind/api'
-import { enableCommandOf } from '@hivemind/catalogue'
+import { hivemind, remedyText, type Step, step } from '@hivemind/base'
+import { roleToEnable } from '@hivemind/catalogue'
 import { type Dependency, dependenciesOf, type Halt } from '@hivemind/catalogue/dependencies'
 import { holdersOf, type Member, type Resource, runsOn } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
-import type { Registration } from '../monitoring/targets.ts'
-import type { Applied } from '../status/local-node.ts'
+import type { Applied } from '../../status/local-node.ts'
+import type { Registration } from '../targets.ts'
 
 export interface Observations {
   readonly problems: readonly ClusterProblem[]
@@ -21,8 +22,8 @@ export interface Observations {
 type Reported = 'since' | 'nodes' | 'nodeCount'
 
 /** A problem, or a state that explains one. */
-export type Fault =
-  Omit<Cause, Reported | 'path'> & Partial<Pick<ClusterProblem, Reported | 'role' | 'adminOnly' | 'dependsOn'>>
+export type Fault = Omit<Cause, Reported | 'path'> &
+  Partial<Pick<ClusterProblem, Reported | 'role' | 'impact' | 'adminOnly' | 'dependsOn'>>
 
 /** An object as problems name it. */
 export const objectOf = ({ kind, name }: Pick<Resource, 'kind' | 'name'>): string =>
@@ -36,19 +37,48 @@ export function partsOf (object: string): Pick<Resource, 'kind' | 'name'> {
 const link = (object: string, on: string): Dependency =>
   ({ object, on, type: /^(node|role|secret)\//.test(on) ? 'shared' : 'part' })
 
+/** `app/shop` for its part `app/shop/web`. */
+export const wholeOf = (object: string): string => object.split('/', 2).join('/')
+
+/** The part of the graph that follows from resources alone, by object. */
+export interface Definitions {
+  readonly resources: ReadonlyMap<string, Resource>
+  readonly stated: ReadonlyMap<string, ReadonlyArray<Dependency | Halt>>
+}
+
+export function definitionsOf (control: Pick<Applied, 'resources' | 'kinds'>): Definitions {
+  const all = [...control.resources.values()]
+  const resources = new Map(all.map(one => [objectOf(one), one]))
+  const stated =
+    all.flatMap(one => dependenciesOf(control.kinds.get(one.kind)?.role ?? '', one, object => resources.get(object)))
+  return { resources, stated: Map.groupBy(stated, ({ object }) => object) }
+}
+
 /**
- * The dependencies that problems report in `dependsOn`. A problem may name a whole object although it needs only one
- * part of it. So a pair that the definitions call `related` keeps that weaker type.
+ * The dependencies that problems report in `dependsOn`, and those of the named objects on their parts. A problem may
+ * name a whole object although it needs only one part of it. So a pair that the definitions call `related` keeps that
+ * weaker type, and a part that they do not know is only `shared`.
  */
-function reportedLinks (problems: readonly ClusterProblem[], defined: ReadonlyArray<Dependency | Halt>): Dependency[] {
-  const related = new Set(
-    defined.flatMap(one => ('on' in one && one.type === 'related' ? `${one.on} ${one.object}` : []))
-  )
-  return problems.flatMap(({ object, dependsOn = [] }) =>
-    dependsOn.map(
-      (on): Dependency => (related.has(`${object} ${on}`) ? { object, on, type: 'related' } : link(object, on))
-    )
-  )
+function reportedLinks (problems: readonly ClusterProblem[], { stated }: Definitions): Dependency[] {
+  const named = new Set(problems.flatMap(({ dependsOn = [] }) => dependsOn))
+  const related = new Set([...named].flatMap(object => stated.get(object) ?? [])
+    .flatMap(one => 'on' in one && one.type === 'related' ? `${one.on} ${one.object}` : []))
+  return problems.flatMap(({ object, dependsOn = [] }) => [
+    ...dependsOn.map((on): Dependency =>
+      related.has(`${object} ${on}`) ? { object, on, type: 'related' } : link(object, on)),
+    ...wholeOf(object) !== object && named.has(wholeOf(object))
+      ? [{ object: wholeOf(object), on: object, type: 'shared' } as const]
+      : []
+  ])
+}
+
+const advice = (...steps: readonly Step[]): Pick<Fault, 'remedy' | 'steps'> => ({ remedy: remedyText(steps), steps })
+
+interface GraphOptions {
+  /** The graph mentions no other object, and leads to none. */
+  readonly isVisible?: (object: string) => boolean
+  /** Those of the given state, if the caller has them already. */
+  readonly definitions?: Definitions
 }
 
 export class DependencyGraph {
@@ -57,23 +87,23 @@ export class DependencyGraph {
   readonly #resources: ReadonlyMap<string, Resource>
   readonly #members: ReadonlyMap<string, Member>
   readonly #problems: ReadonlyMap<string, readonly ClusterProblem[]>
-  readonly #stated: ReadonlyMap<string, ReadonlyArray<Dependency | Halt>>
+  readonly #defined: Definitions['stated']
+  readonly #observed: ReadonlyMap<string, readonly Dependency[]>
   readonly #isVisible: (object: string) => boolean
+  /** What the users of each role depend on. Nearly every walk needs it, and it takes a pass over all members. */
+  readonly #ofUsedRoles = new Map<string, readonly string[]>()
 
-  /** @param isVisible - the graph mentions no other object, and leads to none */
-  constructor (control: Applied, seen: Observations, isVisible: (object: string) => boolean = () => true) {
-    const resources = [...control.resources.values()]
+  constructor (control: Applied, seen: Observations, options: GraphOptions = {}) {
+    const { isVisible = () => true, definitions = definitionsOf(control) } = options
     this.#control = control
     this.#seen = seen
     this.#isVisible = isVisible
-    this.#resources = new Map(resources.map(one => [objectOf(one), one]))
+    this.#resources = definitions.resources
     this.#members = new Map([...control.members.values()].map(one => [`node/${one.name}`, one]))
     this.#problems = Map.groupBy(seen.problems, ({ object }) => object)
-    const defined = resources.flatMap(one =>
-      dependenciesOf(control.kinds.get(one.kind)?.role ?? '', one, object => this.#resources.get(object)))
-    this.#stated = Map.groupBy([
-      ...defined,
-      ...reportedLinks(seen.problems, defined),
+    this.#defined = definitions.stated
+    this.#observed = Map.groupBy([
+      ...reportedLinks(seen.problems, definitions),
       ...(seen.registrations ?? []).map(({ service, node }) => link(`service/${service}`, `node/${node}`)),
       ...(seen.silent ?? []).map(node => link('cluster', `node/${node}`))
     ], ({ object }) => object)
@@ -81,9 +111,10 @@ export class DependencyGraph {
 
   /** Objects that have a problem or a dependency, and the services and secrets that something asks for. */
   mentioned (): readonly string[] {
-    const wanted = [...this.#stated.values()].flat()
+    const wanted = [...this.#defined.values(), ...this.#observed.values()].flat()
       .flatMap(one => 'on' in one && /^(service|secret)\//.test(one.on) ? one.on : [])
-    return [...this.#problems.keys(), ...this.#stated.keys(), ...wanted].filter(this.#isVisible)
+    return [...this.#problems.keys(), ...this.#defined.keys(), ...this.#observed.keys(), ...wanted]
+      .filter(this.#isVisible)
   }
 
   /** The key under which the object index has the entries about an object. */
@@ -92,9 +123,11 @@ export class DependencyGraph {
   /** @param isAsked - whether the question is about this object itself */
   dependencies (object: string, isAsked: boolean): readonly Dependency[] {
     const { kind, name } = partsOf(object)
-    const implied = kind === 'role' ? this.#ofRole(name, isAsked) : this.#ofResource(object)
+    const implied =
+      kind !== 'role' ? this.#ofResource(object) : isAsked ? this.#ofRole(name, true) : this.#ofUsedRole(name)
     return [
-      ...(this.#stated.get(object) ?? []).filter(one => 'on' in one),
+      ...(this.#defined.get(object) ?? []).filter(one => 'on' in one),
+      ...this.#observed.get(object) ?? [],
       ...implied.map(on => link(object, on)),
       // Much goes on without a quorum, but nothing is repaired.
       ...isAsked && this.#seen.silent !== null ? [{ object, on: 'cluster', type: 'related' } as const] : []
@@ -105,9 +138,9 @@ export class DependencyGraph {
   faults (object: string, isAsked: boolean): readonly Fault[] {
     const problems = (this.#problems.get(object) ?? [])
       .map(problem => ({ ...problem, severity: problem.muted?.severity ?? problem.severity }))
-      .filter(({ severity }) => isAsked || severity !== 'info')
-    const halts = (this.#stated.get(object) ?? []).filter(one => 'cause' in one).slice(0, 1)
-      .map(halt => ({ ...halt, type: 'halted', severity: 'info' } as const))
+      .filter(({ severity, impact }) => isAsked || severity !== 'info' || impact === 'outage')
+    const halts = (this.#defined.get(object) ?? []).filter(one => 'cause' in one).slice(0, 1)
+      .map(halt => ({ ...halt, ...advice(...halt.steps), type: 'halted', severity: 'info' } as const))
     const absence = problems.some(({ severity }) => severity === 'critical') ? null : this.#absence(object)
     const severity = isAsked && absence?.type === 'missing' ? 'info' : 'critical'
     return [...absence === null ? [] : [{ ...absence, object, severity } as const], ...problems, ...halts]
@@ -124,6 +157,12 @@ export class DependencyGraph {
       ...node === undefined ? [] : [`node/${node.name}`],
       ...roles.has(role) ? [`role/${role}`] : []
     ]
+  }
+
+  #ofUsedRole (name: string): readonly string[] {
+    const objects = this.#ofUsedRoles.get(name) ?? this.#ofRole(name, false)
+    this.#ofUsedRoles.set(name, objects)
+    return objects
   }
 
   /**
@@ -145,23 +184,25 @@ export class DependencyGraph {
     ]
   }
 
-  #absence (object: string): Pick<Fault, 'type' | 'cause' | 'remedy'> | null {
+  #absence (object: string): Pick<Fault, 'type' | 'cause' | 'remedy' | 'steps'> | null {
     const { kind, name } = partsOf(object)
     const { registrations, silent } = this.#seen
-    const missing = (cause: string, remedy: string) => ({ type: 'missing', cause, remedy })
+    const missing = (cause: string, remedy: Step) => ({ type: 'missing', cause, ...advice(remedy) })
     if (kind === 'role' && !this.#control.roles.has(name)) {
       return missing(`role ${name} is not enabled`,
-        `Enable it: ${enableCommandOf(name) ?? 'hivemind role enable SOURCE'}`)
+        step('Enable it: ', hivemind`role enable ${roleToEnable(name) ?? 'SOURCE'}`))
     }
     if (kind === 'secret' && !this.#control.secrets.has(name))
-      return missing(`there is no secret ${name}`, `Set it: hivemind secret set ${name} --roles ROLE`)
-    if (kind === 'service' && registrations !== null && !this.#stated.has(object) && !this.#problems.has(object)) {
+      return missing(`there is no secret ${name}`, step('Set it: ', hivemind`secret set ${name} --roles ROLE`))
+    const isKnown = this.#defined.has(object) || this.#observed.has(object) || this.#problems.has(object)
+    if (kind === 'service' && registrations !== null && !isKnown) {
       return missing(`no node has registered a service ${name}`,
-        `Correct the name, or run on its node: hivemind service register ${name} --port PORT`)
+        step('Correct the name, or run on its node: ', hivemind`service register ${name} --port PORT`))
     }
     return kind !== 'node' || silent?.includes(name) !== true ? null : {
       type: 'silent', cause: `node ${name} does not answer; without a quorum, the log cannot record that`,
-      remedy: `Start its agent, or repair the network. For the evidence: hivemind member why ${name}`
+      ...advice(
+        step('Start its agent, or repair the network.'), step('For the evidence: ', hivemind`member why ${name}`))
     }
   }
 }

@@ -4,17 +4,20 @@
  * A fault explains those above it, so the deepest comes first. But a cluster always has some old warning at the bottom,
  * which must not pass for the cause of every outage: `explains` moves those to the end.
  */
-import { isSideIssue } from '@hivemind/catalogue'
 import type { Dependency } from '@hivemind/catalogue/dependencies'
-import type { DependencyGraph, Fault } from './graph.ts'
+import { type DependencyGraph, type Fault, wholeOf } from './graph.ts'
 
 const OBJECTS_MAX = 5_000
 const DEPTH_MAX = 32
 /** A warning that began this long before an outage is not taken for its cause. */
-const PREEXISTING_MS = 600_000
+export const PREEXISTING_MS = 600_000
 
-/** `path` leads from the object of the question to that of the fault. */
-export type Suspect = Fault & { readonly path: readonly string[] }
+export type Suspect = Fault & {
+  /** Leads from the object of the question to that of the fault. */
+  readonly path: readonly string[]
+  /** It explains a failure of the object, and is more than related to it. */
+  readonly isLikely: boolean
+}
 
 export interface Diagnosis {
   readonly suspects: readonly Suspect[]
@@ -36,9 +39,26 @@ interface Visit {
 export function diagnose (asked: string, graph: DependencyGraph): Diagnosis {
   const visits = walk(asked, graph)
   const objects = visits.toSorted((one, other) => one.path.length - other.path.length).map(({ object }) => object)
-  const found = faultsOf(asked, visits, graph)
-  const suspects = ranked(found, visits).map(({ visit: { path }, fault }) => ({ ...fault, path }))
-  return { suspects, objects }
+  return { suspects: ranked(faultsOf(asked, visits, graph), visits), objects }
+}
+
+/** A role that fails on one node does not explain what the same role finds on another. */
+export const isElsewhere = (cause: Fault, effect: Fault): boolean =>
+  cause.object === `role/${effect.role}` && cause.nodes?.some(node => effect.nodes?.includes(node)) === false &&
+  [cause, effect].every(({ nodes = [], nodeCount = 0 }) => nodeCount > 0 && nodeCount === nodes.length)
+
+/** Whether a problem itself says that a fault explains it. */
+export function isStatedCause (cause: Fault, effect: Fault): boolean {
+  const { role = '', object, severity, dependsOn = [], adminOnly } = effect
+  // A role's problem about a node also depends on that node being up, unless the problem is about security.
+  const named = role !== '' && object.startsWith('node/') && adminOnly !== true ? [object, ...dependsOn] : dependsOn
+  // A warning about some part of an application, such as a job that has failed, is not why its route is down.
+  const isNamed = named.includes(cause.object) ||
+    (named.includes(wholeOf(cause.object)) && (cause.severity === 'critical' || severity !== 'critical'))
+  if (!isNamed || isElsewhere(cause, effect)) return false
+  return /^(node|role)\//.test(cause.object)
+    ? cause.impact === 'outage'
+    : cause.severity !== 'info' && cause.adminOnly !== true && cause.impact !== 'aside'
 }
 
 /** A depth-first search that leaves out the edges that close a cycle. @returns each visit before those below it */
@@ -70,7 +90,7 @@ function walk (asked: string, graph: DependencyGraph): readonly Visit[] {
   return visits
 }
 
-interface Found { readonly visit: Visit, readonly fault: Fault }
+interface Found { readonly visit: Visit, readonly fault: Fault, readonly isStated?: boolean }
 
 const isTunnel = (object: string): boolean => object.startsWith('tunnel/')
 
@@ -92,9 +112,11 @@ function faultsOf (asked: string, visits: readonly Visit[], graph: DependencyGra
     locals.set(object, [object])
     for (const next of below) if (isTunnel(next.object)) locals.set(next.object, [object, next.object])
   }
+  const own = graph.faults(asked, true)
   // Balancers would see the failing requests of a route, whereas nothing sees those of a worker.
-  const isWorkingRoute = asked.startsWith('route/') && graph.faults(asked, true).length === 0
+  const isWorkingRoute = asked.startsWith('route/') && own.length === 0
   return visits.flatMap(visit => graph.faults(visit.object, visit.object === asked).flatMap((fault): Found[] => {
+    if (own.some(effect => isStatedCause(fault, effect))) return [{ visit, fault, isStated: true }]
     const fromGuest = locals.get(visit.object)
     const nodes = nodesOf(fault)?.flatMap(node => byObject.get(`node/${node}`) ?? [])
     if (fromGuest === undefined || nodes === undefined || nodes.some(node => !node.isRelated)) return [{ visit, fault }]
@@ -105,13 +127,13 @@ function faultsOf (asked: string, visits: readonly Visit[], graph: DependencyGra
 }
 
 /** First the causes that nothing deeper explains, then their effects, then what is related, and then the rest. */
-function ranked (found: readonly Found[], visits: readonly Visit[]): readonly Found[] {
+function ranked (found: readonly Found[], visits: readonly Visit[]): readonly Suspect[] {
   const reached = new Set(visits.map(({ object }) => object))
   /** What the ssh proxy finds on a node, for example, does not stop a replica there. */
   const isOfOtherRole = ({ visit: { object, path }, fault: { role = '' } }: Found): boolean =>
     role !== '' && path.length > 1 && object.startsWith('node/') && !reached.has(`role/${role}`)
-  const isAside = ({ fault: { role = '', type, severity, adminOnly } }: Found): boolean =>
-    isSideIssue(role, type) || (adminOnly === true && severity !== 'critical')
+  const isAside = ({ fault: { impact, severity, adminOnly } }: Found): boolean =>
+    impact === 'aside' || (adminOnly === true && severity !== 'critical')
   const critical = found.filter(one => one.fault.severity === 'critical' && !isOfOtherRole(one))
   const outageSince = Math.max(...critical.flatMap(({ fault }) => fault.since ?? []))
   const belowOutage = new Set(critical.map(({ visit }) => visit))
@@ -121,6 +143,7 @@ function ranked (found: readonly Found[], visits: readonly Visit[]): readonly Fo
 
   function explains (one: Found): boolean {
     const { visit, fault: { type, severity, since = Infinity } } = one
+    if (one.isStated === true) return true
     if (isOfOtherRole(one) || (isAside(one) && (critical.length > 0 || visit.path.length > 1))) return false
     if (severity === 'critical') return true
     if (critical.length > 0 && !belowOutage.has(visit) && visit.path.length > 1) return false
@@ -136,4 +159,5 @@ function ranked (found: readonly Found[], visits: readonly Visit[]): readonly Fo
     explains(one) ? 2 * Number(one.visit.isRelated) + Number(explained.has(one.visit)) : 4
   return found.toSorted((one, other) => rankOf(one) - rankOf(other) ||
     other.visit.path.length - one.visit.path.length || one.visit.object.localeCompare(other.visit.object))
+    .map(one => ({ ...one.fault, path: one.visit.path, isLikely: explains(one) && !one.visit.isRelated }))
 }
