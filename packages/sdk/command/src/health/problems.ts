@@ -48,12 +48,15 @@ function problemLines (problem: ClusterProblem, style: Style): readonly string[]
   ]
 }
 
-/** A critical effect keeps its remedy, since users cannot always wait until the cause is repaired. */
+/** Users cannot always wait until the cause of a critical effect is repaired, and an inferred cause may be wrong. */
+const keepsRemedy = ({ severity, isCauseInferred }: ClusterProblem): boolean =>
+  severity === 'critical' || isCauseInferred === true
+
 const effectLines = (effects: readonly ClusterProblem[], problem: ClusterProblem, style: Style): string[] => indented([
   ...effects.length === 0 ? [] : ['This causes:'],
   ...effects.flatMap(one => [
     `${severityText(one, style)}  ${printable(effectLine(one, problem))}  ${paint(style, 'dim', `[${one.type}]`)}`,
-    ...one.severity === 'critical' && one.remedy !== problem.remedy ? indented(remedyLines(one, style)) : []
+    ...keepsRemedy(one) && one.remedy !== problem.remedy ? indented(remedyLines(one, style)) : []
   ])
 ])
 
