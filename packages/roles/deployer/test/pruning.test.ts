@@ -25,6 +25,17 @@ t.test('ten releases stay, with their secrets and images', async t => {
   t.match(await deployer.order('rollback', { release: 4 }), { release: 14 })
 })
 
+t.test('failed releases push out no earlier good one', async t => {
+  const deployer = await after(3)
+  for (let number = 4; number <= 15; number++) {
+    await deployer.apply(version(number))
+    deployer.end('rolled-back')
+  }
+  await deployer.prune()
+  t.strictSame((await deployer.show()).releases.slice(-4).map(({ release }) => release), [6, 3, 2, 1])
+  t.match(await deployer.order('rollback', { release: 1 }), { release: 16 })
+})
+
 t.test('the release that serves stays, however many have failed since', async t => {
   const deployer = await after(1)
   for (let number = 2; number <= 13; number++) {

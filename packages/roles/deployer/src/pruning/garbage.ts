@@ -54,7 +54,13 @@ function revisionsWithUsers ({ rows, applications }: Inventory): string[] {
   return rows(ROUTE.name).flatMap(({ definition }) => newest.get(definition['auth']) ?? [])
 }
 
-/** The names of the releases and revisions that stay. Over the budget, each application loses its oldest first. */
+const servedFirst = ({ app: { past } }: Application) =>
+  past.toSorted((one, other) => Number(other.outcome === 'served') - Number(one.outcome === 'served'))
+
+/**
+ * The names of the releases and revisions that stay. Over the budget, each application first loses those that have
+ * never served, and then its oldest.
+ */
 function keptOf ({ applications, rows }: Inventory): ReadonlySet<string> {
   const [kept, usage] = [new Set<string>(), new Usage().addSecrets(secretsOf(rows(VARIABLE_SET.name)))]
   const count = (application: Application, number: number): Usage =>
@@ -71,7 +77,7 @@ function keptOf ({ applications, rows }: Inventory): ReadonlySet<string> {
   }
   const needed = usage.amounts
   const earlier = [...applications.values()]
-    .flatMap(application => application.app.past.map(({ release }, age) => ({ application, release, age })))
+    .flatMap(application => servedFirst(application).map(({ release }, age) => ({ application, release, age })))
     .sort((one, other) => one.age - other.age || (one.application.row.name < other.application.row.name ? -1 : 1))
   for (const { application, release } of earlier) {
     if (count(application, release).exceeds(HISTORY_BUDGET, needed)) break

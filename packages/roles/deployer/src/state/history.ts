@@ -31,7 +31,7 @@ export const isUnderway = (app: App): boolean => ['shadow', 'rolling', 'canary']
 export const currentRelease = (app: App): number =>
   ['failed', 'shadow', 'shadowed'].includes(releaseState(app, app.wanted)) ? app.serving : app.wanted
 
-/** The field `past` once another release is ordered. The serving release stays, however many have failed since. */
+/** The field `past` once another release is ordered. A release that has never served pushes out none that has. */
 export function pastAfter (app: App): PastRelease[] {
   const { wanted: release, serving, past, rollout } = app
   const [state, { failure, shadow }] = [releaseState(app, release), rollout?.release === release ? rollout : {}]
@@ -40,9 +40,10 @@ export function pastAfter (app: App): PastRelease[] {
     release, outcome: state === 'failed' || state === 'shadowed' ? state : 'replaced',
     ...reason !== undefined && { reason }, ...shadow && { verdict: shadow.verdict }
   }
-  return [last, ...past]
+  const all = [last, ...past]
     .map((one): PastRelease => one.release === serving ? { ...one, outcome: 'served' } : one)
-    .filter((one, index) => index < RELEASES_KEPT - 1 || one.release === serving)
+  const good = all.filter(({ outcome }) => outcome === 'served').slice(0, RELEASES_KEPT - 1)
+  return all.filter((one, index) => index < RELEASES_KEPT - 1 || good.includes(one))
 }
 
 /** A rollback or restart repeats an applied release. This gives the number of that original. */
