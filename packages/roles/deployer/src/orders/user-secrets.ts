@@ -52,27 +52,28 @@ const sourcesIn = (view: View): ReadonlyMap<string, Source> =>
       .flatMap(({ spec, secret }) =>
         spec.routes.flatMap(({ auth }) => auth ? [[usersSecretName(name, auth), { secret, auth }] as const] : []))))
 
-async function copyUsers (name: string, source: Source, store: SecretStore): Promise<void> {
+async function readUsers (source: Source, store: SecretStore): Promise<string> {
   const part = (await readPrivateParts(store, [source])).get(source.secret)
   if (part === undefined) throw new Error('the secret of its service cannot be read')
-  const users = usersIn(part, source.auth)
-  if (users !== await readSecret(store, name, text => text)) await store.writeSecret(name, users, ['nginx'])
+  return usersIn(part, source.auth)
 }
 
 export class UserSecrets {
-  /** The copies that are known to be right. Another holder may have written them, so each key has the fence. */
-  #copied: ReadonlySet<string> = new Set()
+  /** The users of each copy and source. A source never changes, so it is parsed once. */
+  #copied: ReadonlyMap<string, string> = new Map()
   #isSettled = true
 
   get isSettled (): boolean { return this.#isSettled }
 
-  async write (context: SecretStore & Pick<Context<unknown, View>, 'view' | 'fence' | 'again' | 'log'>): Promise<void> {
-    const [sources, copied] = [sourcesIn(context.view), new Set<string>()]
+  async write (context: SecretStore & Pick<Context<unknown, View>, 'view' | 'again' | 'log'>): Promise<void> {
+    const [sources, copied] = [sourcesIn(context.view), new Map<string, string>()]
     for (const [name, source] of sources) {
-      const key = `${context.fence} ${name} ${source.secret}`
+      const key = `${name} ${source.secret}`
       try {
-        if (!this.#copied.has(key)) await copyUsers(name, source, context)
-        copied.add(key)
+        const users = this.#copied.get(key) ?? await readUsers(source, context)
+        // Somebody may remove the copy. The agent caches what a role has read, and has it reconcile when that changes.
+        if (users !== await readSecret(context, name, text => text)) await context.writeSecret(name, users, ['nginx'])
+        copied.set(key, users)
       } catch (error) {
         if (this.#isSettled) context.log('warn', `secret ${name} cannot be written yet: ${(error as Error).message}`)
         context.again(Date.now() + RETRY_MS)

@@ -31,10 +31,16 @@ t.test('auth is refused before the upgrade is finished, and with a password in p
   await t.rejects(apply(upgraded(), 'ann:hunter2'), /^(?!.*hunter2).*staff of auth: line 1: expected NAME:HASH/)
 })
 
-t.test('the copy follows the users of the release, also back from one that has failed', async t => {
+t.test('the copy follows the users of the release, also after a failed one or its own removal', async t => {
   const [users, written] = [new UserSecrets(), [] as unknown[]]
   const copy = defineAsk(z.object({}), async (_, context: OrderContext) => {
-    await users.write({ ...context, writeSecret: async (...input) => { written.push(input) } })
+    await users.write({
+      ...context,
+      async writeSecret (...input) {
+        written.push(input)
+        await context.writeSecret(...input)
+      }
+    })
     return {}
   })
   const deployer = upgraded(new Deployer(role => ({ ...role, asks: { ...role.asks, copy } }) as Role))
@@ -45,7 +51,10 @@ t.test('the copy follows the users of the release, also back from one that has f
     deployer.end(outcome)
     await pass()
   }
-  t.strictSame(written, ['ann', 'bob', 'ann'].map(user => [usersSecretName('shop', 'staff'), lineOf(user), ['nginx']]))
+  const name = usersSecretName('shop', 'staff')
+  deployer.role.setSecret(name, null)
+  await pass()
+  t.strictSame(written, ['ann', 'bob', 'ann', 'ann'].map(user => [name, lineOf(user), ['nginx']]))
 })
 
 t.test('a rollback says that it brings earlier users back', async t => {
