@@ -73,6 +73,9 @@ export interface Replica extends ObservedReplica {
   readonly node: MemberRow | undefined
 }
 
+/** The replicas in a network, without jobs and runs. */
+interface NetworkReplicas { readonly replicas: readonly Replica[], readonly areLive: boolean }
+
 /** The new volumes of a restore that is underway. */
 export type Restore = ReplacementSet<ResourceRow>
 
@@ -166,6 +169,7 @@ const readOffers = (feeds: View['feeds']) => readFacts(HYPERVISOR_OFFERS, feeds)
 const indexed = new WeakMap<readonly ResourceRow[], Resources>()
 
 export class Snapshot {
+  #byNetwork: ReadonlyMap<unknown, NetworkReplicas> | undefined
   readonly view: View
   readonly #resources: Resources
   readonly #members: ReadonlyMap<string, MemberRow>
@@ -244,6 +248,22 @@ export class Snapshot {
   replicasOf (app: string): readonly Replica[] {
     return this.ownedBy(app, GUEST_KINDS.guest).filter(({ definition }) => definition['replica'] !== undefined)
       .map(row => this.#replica(row))
+  }
+
+  replicasIn (network: string): NetworkReplicas {
+    this.#byNetwork ??= this.#groupByNetwork()
+    return this.#byNetwork.get(network) ?? { replicas: [], areLive: true }
+  }
+
+  #groupByNetwork (): ReadonlyMap<unknown, NetworkReplicas> {
+    const cards = [...this.applications.keys()].flatMap(app => this.replicasOf(app))
+      .filter(({ isJob, isRun }) => !isJob && !isRun)
+      .flatMap(replica => listOf<{ network?: unknown } | null>(replica.row.definition['networks'])
+        .map(card => ({ network: card?.network, replica })))
+    return new Map(Map.groupBy(cards, ({ network }) => network).entries().map(([network, own]) => {
+      const replicas = own.map(({ replica }) => replica)
+      return [network, { replicas, areLive: replicas.every(({ isLive }) => isLive) }]
+    }))
   }
 
   /** The runs of each service come with the newest first. */

@@ -57,6 +57,16 @@ for (const [name, drafts] of Object.entries(CASES)) {
     t.same([model.outcome.restarts, model.problems, model.maySleep], [1, [], true])
   })
 
+  t.test(`without depends_on, a service with ${name} is restarted once, and no release waits for that`, async t => {
+    const loose = { ...drafts, front: { ...drafts['front'], dependsOn: [] } }
+    const model = await site(loose)
+    model.client.apply({ ...loose, php: { ...drafts['php'], ...version(2) } })
+    await model.reach('finishing')
+    t.has(model.outcome, { serving: 2, restarts: 0 })
+    await model.wait(30_000)
+    t.same([model.outcome, model.problems, model.maySleep], [{ serving: 2, restarts: 1, works: true }, [], true])
+  })
+
   t.test(`a release fails if a restart does not help a dependent with ${name}`, async t => {
     const model = await site(drafts)
     await rollOut(model, { ...drafts, php: { ...drafts['php'], image: 'errors' } })
@@ -115,4 +125,38 @@ t.test('a broken release does not excuse the one that replaces it', async t => {
   await model.wait(45_000)
   await rollOut(model, { php: { image: 'errors', ...version(3) }, front })
   t.match(model.outcome, { serving: 1, works: true })
+})
+
+const LOOSE: Drafts = { php: {}, front: { routes: [ROUTE] } }
+
+t.test('a neighbour is not restarted while it works, and only once if that does not help', async t => {
+  const model = await site(LOOSE)
+  model.looksUpOnce = false
+  for (const [php, restarts] of [[version(2), 0], [{ image: 'errors' }, 1]] as const) {
+    await rollOut(model, { ...LOOSE, php })
+    await model.wait(60_000)
+    t.equal(model.outcome.restarts, restarts)
+  }
+})
+
+t.test('a neighbour is restarted when a stopped service returns, and not before', async t => {
+  const model = await site(LOOSE)
+  for (const php of [0, 1]) {
+    model.client.order({ scale: { php } })
+    await model.wait(40_000)
+    t.same(model.outcome, { serving: 1, restarts: php, works: php === 1 })
+  }
+})
+
+t.test('a neighbour works again after a release of both services, and after the loss of a node', async t => {
+  const model = await site(LOOSE)
+  await rollOut(model, { php: { ...version(2), replicas: 2 }, front: { routes: [ROUTE], ...version(2) } })
+  await model.wait(30_000)
+  t.equal(model.outcome.works, true)
+  const spread = await site({ php: { replicas: 2 } })
+  await rollOut(spread, { ...LOOSE, php: { replicas: 2 } })
+  const known = spread.containers.find(({ revision }) => revision.startsWith('shop.front.'))
+  spread.node('b').cutPower(spread.now)
+  await spread.wait(40_000)
+  t.same([spread.containers.find(({ row }) => row.id === known?.row.id)?.run, spread.outcome.works], [2, true])
 })

@@ -8,6 +8,7 @@ import { problem } from '../../problem-types.ts'
 import { operationsOf, type Planned } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import type { ServicePlan } from '../services/service-plan.ts'
+import { planNeighbours } from './neighbours.ts'
 import { asPeer, combinePeers, type Peers } from './peers.ts'
 import { planRetest, type Retest } from './retest.ts'
 
@@ -45,7 +46,8 @@ export function planDependents (plans: readonly ServicePlan[], rollout: RolloutS
     ({ service, replica: '', reason: `${service} depends on what has changed, and no longer works: ${why}` }))
   const problems = having('failed').map(([service, { problem: why }]) =>
     problem('dependent-fails', `app/${rollout.name}/${service}`, { app: rollout.name, service, why }))
-  return { retests, failure, problems, operations: operationsOf(all) }
+  const operations = [...operationsOf(all), ...plans.flatMap(plan => planNeighbours(plan, rollout))]
+  return { retests, failure, problems, operations }
 }
 
 export const hasRetest = ({ retests }: DependentsPlan, state: Retest['state']): boolean =>

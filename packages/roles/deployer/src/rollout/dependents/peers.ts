@@ -31,7 +31,7 @@ export const combinePeers = (all: readonly Peers[]): Peers => ({
   conditions: new Set(all.flatMap(({ conditions }) => [...conditions]))
 })
 
-const mayAnswer = ({ phase }: Replica): boolean => phase === 'running' || phase === 'stopping'
+export const mayAnswer = ({ phase }: Replica): boolean => phase === 'running' || phase === 'stopping'
 
 /** One service as its dependents see it. @param isTested - whether its own tests are being repeated */
 export function asPeer ({ service, next, passed }: ServicePlan, isTested: boolean, rollout: RolloutState): Peers {

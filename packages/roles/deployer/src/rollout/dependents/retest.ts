@@ -39,13 +39,15 @@ export interface Retest extends Planned {
 const result = (state: Retest['state'], problem = '', ...operations: Operation[]): Retest =>
   ({ state, problem, operations })
 
-const tag = ({ row }: Replica, tags: Readonly<Record<string, string>>, reason: string): Operation =>
+export const hasRetestMark = ({ row }: Replica): boolean => MARKS.addresses in row.tags
+
+export const tag = ({ row }: Replica, tags: Readonly<Record<string, string>>, reason: string): Operation =>
   change(row, { tags: { ...row.tags, ...tags } }, reason)
 
 export function planRetest (replica: Replica, version: ServiceVersion, peers: Peers, rollout: RolloutState): Retest {
   const [{ row, phase }, { conditions }] = [replica, peers]
   const isChanging = conditions.has('incomplete') || conditions.has('leaving') || conditions.has('changed')
-  if (row.tags[MARKS.addresses] === undefined)
+  if (!hasRetestMark(replica))
     return isChanging ? mark(replica, testsOf(replica, version, rollout), peers) : result('idle')
   if (conditions.has('unready') || !['starting', 'running', 'ended'].includes(phase)) return result('idle')
   if (conditions.has('settling')) return result('testing')
@@ -65,7 +67,7 @@ export function planRetest (replica: Replica, version: ServiceVersion, peers: Pe
 /** A declared test, with its latest result from each node that runs it. */
 interface Test { readonly name: string, readonly results: readonly TestResult[] }
 
-function testsOf (replica: Replica, version: ServiceVersion, rollout: RolloutState): readonly Test[] {
+export function testsOf (replica: Replica, version: ServiceVersion, rollout: RolloutState): readonly Test[] {
   const [{ health, lastCheck }, instance] = [replica, instanceName(replica)]
   const ofRoutes = ingressesOf(rollout.name, version).filter(({ test }) => test !== '').flatMap(ingress => {
     const route = routeOf(ingress, rollout)
@@ -83,13 +85,13 @@ function testsOf (replica: Replica, version: ServiceVersion, rollout: RolloutSta
  *
  * @returns why the test fails; empty if it passes; undefined while nobody has answered
  */
-function verdictOf ({ name, results }: Test, round: string): string | undefined {
+export function verdictOf ({ name, results }: Test, round: string): string | undefined {
   const problems = results.filter(one => one.round === round).map(({ problem }) => problem)
   if (problems.length === 0) return undefined
   return problems.includes('') ? '' : `it fails ${name}: ${problems[0]}`
 }
 
-const isStarting = ({ phase, health }: Replica): boolean => phase === 'starting' || health === 'starting'
+export const isStarting = ({ phase, health }: Replica): boolean => phase === 'starting' || health === 'starting'
 
 function programProblem (replica: Replica): string {
   if (replica.phase === 'ended') return replica.exit?.outcome === 'finished' ? '' : describeExit(replica.exit)
