@@ -5,6 +5,7 @@ import { supportsAdminTargets } from './compat.ts'
 import type { Config } from './config.ts'
 import type { TargetGuard } from './instances/target-guard.ts'
 import { pathProblem, permissionProblem } from './routes/permissions.ts'
+import { filedUsersProblem } from './routes/protection.ts'
 import { type Route, readRoute } from './routes/route.ts'
 import { addedServers, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
 import { readShadow, targetsOf } from './selection/shadows.ts'
@@ -26,7 +27,8 @@ export function checkResource (
   const read: (row: ResourceRow) => Route | Targets | string = row.kind === ROUTE.name ? readRoute : readShadowTargets
   const [after, earlier] = [read({ ...row, definition }), read({ ...row, definition: before })]
   if (typeof after === 'string') return after
-  const problem = 'host' in after ? pathProblem(after, config) ?? permissionProblem(after, config) : null
+  const problem =
+    'host' in after ? pathProblem(after, config) ?? permissionProblem(after, config) ?? filedUsersProblem(row) : null
   if (problem !== null) return problem
   const present = typeof earlier === 'string' ? undefined : earlier
   const refusal = isAdmin === true ? null : guard.changeProblem(after, present, targetRule)

@@ -1,5 +1,5 @@
 /** Goal: no write of a rollout opens a restricted route, and the plan has said who gets in. */
-import { accessIn, audienceOf, PRIVATE_NETWORKS, parseMatch, serviceSpec } from '@hivemind/contracts'
+import { accessIn, audienceOf, FILED_USERS_TAG, PRIVATE_NETWORKS, parseMatch, serviceSpec } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
 import { forecastAccess, presentExposures } from '../../src/releases/consequences/access.ts'
 import { surplusRecords, UNUSED_RECORDS_MAX } from '../../src/rollout/resources/access-records.ts'
@@ -123,6 +123,25 @@ t.test('the users that another application has left at a path yield to the passw
   t.has(routeOf(model, 'a.test_x'), RULES)
 })
 
+for (const [app, auth, expected] of [['blog', 'staff', STAFF], ['blog', ''], ['shop', '']] as const) {
+  t.test(`a route with the deleted users of ${app} returns closed, until its file has auth "${auth}"`, async t => {
+    const [model, ended] = [new Model(), usersSecretName(app, 'staff')]
+    model.log.create('hivemind-route-access', 'a.test', { app, auth: ended, allow: [], directives: [] })
+    const passwords = writtenPasswords(model)
+    t.match((await apply(t, model, site(at('a.test')))).losses, [/^admits nobody to these routes .*: a.test\/$/])
+    t.strictSame([...passwords], [ended])
+    t.notMatch((await apply(t, model, site(at('a.test', { auth })))).losses.join(), /admits nobody/)
+    t.equal(routeOf(model, 'a.test')?.['auth'], expected)
+  })
+}
+
+t.test('the plan names a new route whose own list admits more than the one above it', async t => {
+  const below = (path: string, network: string) => at(`a.test/${path}`, { settings: { allow: [network] } })
+  const drafts = site(at('a.test'), below('x', '192.0.2.0/25'), below('y', '192.0.0.0/16'))
+  t.strictSame((await apply(t, await restricted(), drafts)).losses,
+    ['opens a.test/y to 192.0.0.0/16, beyond the allow list of a.test/'])
+})
+
 t.test('a site with auth is never public, also not at the path of another service', async t => {
   const model = new Model()
   const passwords = writtenPasswords(model)
@@ -148,7 +167,10 @@ t.test('auth never replaces or removes the password of a command', async t => {
   const model = await restricted()
   const passwords = writtenPasswords(model)
   t.match((await apply(t, model, site(at('a.test', { auth: 'staff' })))).notes, [/"auth" has no effect/])
+  const filed = () => model.log.ofKind('route')[0]?.tags[FILED_USERS_TAG]
+  t.equal(filed(), STAFF)
   await apply(t, model, site(at('a.test')))
+  t.equal(filed(), undefined)
   t.strictSame([...passwords], [RULES.auth])
 })
 

@@ -20,7 +20,7 @@ import { instancesOf, parseWeights } from '../routes/groups.ts'
 import { hostsOverlap, routeNameOf, uniqueKeyOf } from '../routes/match.ts'
 import { pathProblem, permissionProblem } from '../routes/permissions.ts'
 import {
-  entryOf, laxerRouteNotes, resetDefinition, returningLine, withInheritedAccess, withKeptRules
+  entryOf, laxerRouteNotes, resetDefinition, returningLine, withFiledRules, withInheritedAccess, withKeptRules
 } from '../routes/protection.ts'
 import { definitionText, type Route, readRoute, settings } from '../routes/route.ts'
 import { addedServers, withChosenTargets } from '../routes/target-rule.ts'
@@ -185,14 +185,14 @@ function writes (proxy: WebProxy): RouteAsks {
       route, to: to.optional(), ...options.shape
     }), async ({ route: text, to, ...rest }, context) => {
       const row = await findRow(text, context)
-      const fields = { ...fieldsFrom(rest), ...to === undefined ? {} : { to } }
+      const { fields, notes: kept } = withFiledRules({ ...fieldsFrom(rest), ...to === undefined ? {} : { to } }, row)
       await checkRoute({ ...row, definition: changedBy(row.definition, fields, proxy, context) }, proxy, context)
       let removed: readonly string[] = []
       const changed = await context.resources.change({ id: row.id }, ({ definition }) => {
         removed = removedBy(withKeptRules(fields, definition), definition)
         return { definition: changedBy(definition, fields, proxy, context) }
       })
-      const notes = [...removed, ...laxerRouteNotes(row.definition, changed.definition, context.view.routes)]
+      const notes = [...removed, ...kept, ...laxerRouteNotes(row.definition, changed.definition, context.view.routes)]
       return { ...describe(changed, proxy, context), removed, notes }
     }, { needs: 'operator', dryRun: true, announces: true, audit: ({ route }) => route }),
     'route-remove': defineAsk(z.strictObject({ route }), async ({ route: text }, context) => {

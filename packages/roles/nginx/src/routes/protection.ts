@@ -1,8 +1,8 @@
 /** Keeps the access rules that a command does not name, and tells what a write of a route opens. Pure. */
 import {
-  type Access, APPLICATION_TAG, accessFields, accessIn, audienceOf, inheritanceIn, isAccessRule, isAddressRule,
-  isRestricted, isStream, lostRules, matchText, OPEN_ACCESS, openingsOf, openSiblingLine, ROUTE, type RouteEntry,
-  routeEntryOf, routeTableOf, servingRoute, withInherited
+  type Access, APPLICATION_TAG, accessFields, accessIn, audienceOf, FILED_USERS_TAG, inheritanceIn, isAccessRule,
+  isAddressRule, isRestricted, isStream, lostRules, matchText, OPEN_ACCESS, openingsOf, openSiblingLine, ROUTE,
+  type RouteEntry, routeEntryOf, routeTableOf, servingRoute, widerListLines, withInherited
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { Route } from './route.ts'
@@ -44,6 +44,36 @@ export function withKeptRules (fields: Definition, before: Definition): Definiti
   return { ...fields, directives: [...directivesIn(before).filter(isKept), ...given] }
 }
 
+const filedSettings = (definition: Definition): readonly string[] =>
+  ROUTE.schema.shape.overridden.safeParse(definition['overridden']).data?.names ?? []
+
+/** Why a route cannot be without a password; null if it can, or has one. */
+export const filedUsersProblem = ({ tags, definition }: Pick<ResourceRow, 'tags' | 'definition'>): string | null =>
+  tags[FILED_USERS_TAG] === undefined || accessIn(definition).auth !== ''
+    ? null
+    : `its password comes from the Compose file of ${tags[APPLICATION_TAG]}; to end it, apply that file without "auth"`
+
+/**
+ * The fields of `route change`, with the rules of the Compose file in place of those that they empty. The deployer
+ * would put these back, and until then the route would be open.
+ *
+ * @throws if the password that the command removes is that of the file
+ */
+export function withFiledRules (
+  fields: Definition, { tags, definition }: ResourceRow
+): { readonly fields: Definition, readonly notes: readonly string[] } {
+  const problem = 'auth' in fields ? filedUsersProblem({ tags, definition: fields }) : null
+  if (problem !== null && definition['auth'] === tags[FILED_USERS_TAG]) throw new Error(problem)
+  const emptiesList = 'allow' in fields && accessIn(fields).allow.length === 0
+  const filed = {
+    ...problem !== null && { auth: tags[FILED_USERS_TAG] },
+    ...emptiesList && filedSettings(definition).includes('allow') && { allow: accessIn(definition).allow }
+  }
+  const notes =
+    Object.keys(filed).map(name => `"${name}" in the Compose file of ${tags[APPLICATION_TAG]} still applies`)
+  return { fields: { ...fields, ...filed }, notes }
+}
+
 /** Notes for a route that has become stricter than those below it, which keep their own rules. */
 export function laxerRouteNotes (before: Definition, after: Definition, routes: readonly Route[]): string[] {
   const entry = routeEntryOf(after)
@@ -67,8 +97,7 @@ const DEPLOYED_FIELDS = ['host', 'path', 'to', 'test', 'groups', 'hold', 'overri
 export function resetDefinition ({ tags, definition }: ResourceRow): Definition | undefined {
   const entry = routeEntryOf(definition)
   if (tags[APPLICATION_TAG] === undefined || !isRestricted(entry.access)) return undefined
-  const filed = ROUTE.schema.shape.overridden.safeParse(definition['overridden']).data?.names ?? []
-  const names = [...DEPLOYED_FIELDS, ...filed, ...isStream(entry) ? ['timeoutSeconds'] : []]
+  const names = [...DEPLOYED_FIELDS, ...filedSettings(definition), ...isStream(entry) ? ['timeoutSeconds'] : []]
   const kept = Object.entries(definition).filter(([name]) => names.includes(name))
   return { ...Object.fromEntries(kept), ...accessFields(entry.access) }
 }
@@ -99,9 +128,9 @@ function forgottenRules (entry: RouteEntry): readonly string[] {
 }
 
 function newRouteLosses (entry: RouteEntry, others: readonly RouteEntry[]): readonly string[] {
-  if (isRestricted(entry.access)) return []
+  const { from, unlike = from } = inheritanceOf(entry, others)
+  if (isRestricted(entry.access)) return from === undefined ? [] : widerListLines(entry, from)
   if (isStream(entry))
     return [`opens ${entry.target} at ${entry.host} to everybody who reaches a balancer; "allow" limits the clients`]
-  const { from, unlike = from } = inheritanceOf(entry, others)
   return unlike === undefined ? [] : [openSiblingLine(entry, unlike)]
 }

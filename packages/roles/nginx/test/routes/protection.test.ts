@@ -1,8 +1,10 @@
 /** A write of a route keeps the access rules that it does not name, or says what it opens. */
-import { APPLICATION_TAG, accessIn, audienceOf, PRIVATE_NETWORKS, parseMatch } from '@hivemind/contracts'
+import {
+  APPLICATION_TAG, accessIn, audienceOf, FILED_USERS_TAG, PRIVATE_NETWORKS, parseMatch
+} from '@hivemind/contracts'
 import t from 'tap'
 import {
-  laxerRouteNotes, resetDefinition, routeLosses, withInheritedAccess, withKeptRules
+  laxerRouteNotes, resetDefinition, routeLosses, withFiledRules, withInheritedAccess, withKeptRules
 } from '../../src/routes/protection.ts'
 import { type Route, readRoute } from '../../src/routes/route.ts'
 
@@ -61,6 +63,11 @@ t.test('a write names what it opens', async t => {
     [{ '*.a.test/admin': { auth } }, 'x.a.test', {}, /^removes the password of x.a.test\/admin,/],
     [{ 'a.test': { auth } }, 'a.test', null, /^forgets the password of a.test/],
     [{ 'a.test': { auth } }, 'b.test', {}, /^opens b.test\/ to everybody, while a.test\/ of the same service/],
+    [{ 'a.test': { allow } }, 'a.test/x', { allow: ['10.1.0.0/16', '10.0.0.0/7'] },
+      /^opens a.test\/x to 10.0.0.0\/7, beyond the allow list of a.test\/$/],
+    [{ 'a.test': { allow } }, 'b.test', { directives: ['allow ::1', 'deny all'] }, /^opens b.test\/ to ::1,/],
+    [{ 'a.test': { allow: [...allow, 'fd00::/8'] } }, 'a.test/x', { allow: ['10.0.0.1', 'fd12::/16'] }, /^$/],
+    [{ 'a.test': { auth } }, 'a.test/x', { auth, allow }, /^$/],
     [{}, 'tcp:5432', {}, /^opens service:web at tcp:5432 to everybody/],
     [{}, 'tcp:5432', { allow }, /^$/],
     [{}, 'a.test', {}, /^$/]
@@ -95,4 +102,14 @@ t.test('the audience follows the order in which nginx reads the rules', async t 
     [{ directives: ['deny ::1'] }, 'everybody except the addresses of deny']
   ]
   for (const [fields, expected] of cases) t.equal(audienceOf(accessIn(fields)), expected)
+})
+
+t.test('a command cannot take the rules of a Compose file from a route', async t => {
+  const tags = { [APPLICATION_TAG]: 'shop', [FILED_USERS_TAG]: 'filed' }
+  const emptied = (fields: Fields) => withFiledRules({ auth: '', allow: [] }, { ...rowOf('a.test', fields), tags })
+  t.throws(() => emptied({ auth: 'filed' }), /comes from the Compose file of shop/)
+  t.strictSame(emptied({ auth, allow }),
+    { fields: { auth: 'filed', allow: [] }, notes: ['"auth" in the Compose file of shop still applies'] })
+  t.strictSame(emptied({ auth, allow, overridden: { names: ['allow'], values: {} } }).fields, { auth: 'filed', allow })
+  t.strictSame(withFiledRules({ auth: '' }, rowOf('a.test', { auth })), { fields: { auth: '' }, notes: [] })
 })

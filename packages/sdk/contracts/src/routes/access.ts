@@ -1,4 +1,5 @@
 /** The *access rules* of a route: its password, its networks, and the directives that admit or deny clients. Pure. */
+import { containsRange, parseRange } from '../network/address-range.ts'
 import { PRIVATE_NETWORKS } from './claim.ts'
 import { DIRECTIVES_MAX } from './route.ts'
 
@@ -88,6 +89,17 @@ export function lostRules (before: Access, after: Access): string[] {
     ...denied(before).filter(one => !still.includes(one) && !still.includes('all'))
       .map(one => one === 'all' ? 'the allow list' : `"deny ${one}"`)
   ]
+}
+
+/** The networks of one allow list that an earlier one does not cover. */
+export function addedNetworks (before: Access, after: Access): string[] {
+  if (!hasAllowList(before) || !hasAllowList(after)) return []
+  const known = listedBy('allow', before)
+  const ranges = known.map(parseRange)
+  return listedBy('allow', after).filter(network => {
+    const range = parseRange(network)
+    return !known.includes(network) && !ranges.some(outer => containsRange(outer, range))
+  })
 }
 
 /** Complete the rules that a route names with inherited ones. An empty `auth` or `allow` declines that part. */

@@ -2,7 +2,9 @@
  * Who gets in at each host and path, given all routes: what a new route inherits, and what a change opens. Commands,
  * configuration files and releases all decide by this. Pure.
  */
-import { type Access, accessIn, audienceOf, isRestricted, isSameAccess, lostRules, OPEN_ACCESS } from './access.ts'
+import {
+  type Access, accessIn, addedNetworks, audienceOf, isRestricted, isSameAccess, lostRules, OPEN_ACCESS
+} from './access.ts'
 import { bySpecificity, hostRank, isStream, type Match, matchText } from './match.ts'
 
 export interface RouteEntry extends Match {
@@ -113,3 +115,9 @@ export function openingsOf (before: RouteTable, after: RouteTable, changed: read
 export const openSiblingLine = (route: Match, sibling: RouteEntry): string =>
   `opens ${matchText(route)} to everybody, while ${matchText(sibling)} of the same service admits ` +
   audienceOf(sibling.access)
+
+/** A line that completes "this ...", if a new route's own list admits more than the one that it would inherit. */
+export function widerListLines (route: RouteEntry, from: RouteEntry): string[] {
+  const added = addedNetworks(from.access, route.access).join(', ')
+  return added === '' ? [] : [`opens ${matchText(route)} to ${added}, beyond the allow list of ${matchText(from)}`]
+}

@@ -3,6 +3,9 @@
 /** The deployer copies the users of a Compose file to secrets with this prefix, which balancers may read. */
 export const APPLICATION_USERS_PREFIX = 'hivemind-deployer.users-'
 
+/** On a route whose Compose file has `auth`: the secret with those users. The deployer would put them back. */
+export const FILED_USERS_TAG = 'hivemind-users'
+
 /** bcrypt, MD5 of Apache and of crypt(3), SHA-256 and SHA-512 of crypt(3), yescrypt, and SHA-1. */
 const HASH = /^(\$(2[aby]|apr1|1|5|6|y)\$[\w./$=]{20,200}|\{S?SHA\}[\w+/=]{28,200})$/
 

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
   accessIn, audienceOf, type Exposure, exposuresOf, isAccessRule, isRestricted, isSameAccess, matchText, openingsOf,
-  openSiblingLine, ROUTE, routeEntryOf, routeSettings, routeTableOf, servingRoute, TCP_IDLE_SECONDS
+  openSiblingLine, ROUTE, routeEntryOf, routeSettings, routeTableOf, servingRoute, TCP_IDLE_SECONDS, widerListLines
 } from '@hivemind/contracts'
 import { coversApp, type ResourceRow, type TokenScope } from '@hivemind/role'
 import { supportsRouteAccess } from '../../compat.ts'
@@ -77,6 +77,10 @@ export function forecastAccess (
       ...openingsOf(before, after, [...changed.map(({ entry }) => entry), ...entriesOf(leaving)]),
       ...routes.flatMap(({ entry, inherited }) =>
         inherited?.unlike && !isRestricted(entry.access) ? openSiblingLine(entry, inherited.unlike) : []),
+      ...routes.flatMap(({ entry, inherited }) =>
+        inherited === undefined ? [] : widerListLines(entry, inherited.from ?? { ...entry, access: inherited.access })),
+      ...listed('admits nobody to these routes until the file has "auth: SECRET" or "auth: false", because they had ' +
+        'a password whose users are deleted', textsOf(routes.filter(({ isClosed }) => isClosed))),
       ...routes.flatMap(({ entry, present }) => {
         const former = present === undefined ? servingRoute(before, entry) : undefined
         return former !== undefined && others.has(former) && former.path !== entry.path
@@ -113,6 +117,7 @@ function routesAfter (app: string, origin: Release['origin'], next: readonly Nam
       { ...access.definitionOf(service.name, ingress, present), ...settings, ...match, to: [`service:${offer}`] }
     return {
       ingress, present, definition, entry: routeEntryOf(definition),
+      isClosed: access.hasEnded(accessIn(definition).auth),
       hasNewAuth: auth !== undefined && auth !== filed.get(key),
       inherited: present === undefined ? access.inheritance(service.name, ingress) : undefined
     }

@@ -75,11 +75,28 @@ export class ReleaseAccess {
     const isKnown = this.#former.has(ingress.key) && supportsRouteAccess(this.#snapshot.view)
     const inherited = isKnown ? { access: OPEN_ACCESS } : this.#fromOthers(service, ingress)
     const recorded = this.#recorded(ingress)
-    const yields = inherited.access.auth !== '' && this.#isForeign(recorded.auth)
+    const yields = inherited.access.auth !== '' && (this.#isForeign(recorded.auth) || this.hasEnded(recorded.auth))
     const access = withInherited(accessFields(yields ? { ...recorded, auth: '' } : recorded), inherited.access)
     // The balancers refuse a route that has both a list of networks and directives about addresses.
     const hasFiledList = ingress.settings?.allow !== undefined || (!ingress.isPublic && access.allow.length === 0)
     return { ...inherited, access: hasFiledList ? { ...access, directives: [] } : access }
+  }
+
+  /** Whether these are the users of a file that no kept release has, so that their secret is deleted. */
+  hasEnded (secret: string): boolean {
+    if (!secret.startsWith(APPLICATION_USERS_PREFIX)) return false
+    if (this.#next.values().some(({ auth }) => auth === secret)) return false
+    const owner = [...this.#snapshot.applications].find(([name]) => secret.startsWith(usersPrefix(name)))
+    return !owner?.[1].revisions.values().some(({ app, spec }) => usersSecretsOf(app, spec).includes(secret))
+  }
+
+  /** The users that the files give to a route, unless it has the password of a command. */
+  filedUsers ({ key, auth }: Ingress): string | undefined { return auth || this.#next.get(key)?.auth }
+
+  /** Whether these users have ended, and guard no route of somebody else. Only then may a file decline them. */
+  #isLeftOver (secret: string): boolean {
+    return this.hasEnded(secret) && !this.#snapshot.view.resources.some(({ kind, tags, definition }) =>
+      kind === ROUTE.name && tags[TAGS.app] !== this.#app && definition['auth'] === secret)
   }
 
   #isOwn (secret: string): boolean { return secret.startsWith(usersPrefix(this.#app)) }
@@ -93,10 +110,10 @@ export class ReleaseAccess {
    *
    * @param ingress - of the revision that has the route now
    */
-  #passwordOf ({ key, auth }: Ingress, present: string): string {
-    const filed = auth || this.#next.get(key)?.auth
-    if (this.#isForeign(present)) return filed || present
-    if (present !== '' && !this.#isOwn(present)) return present
+  #passwordOf (ingress: Ingress, present: string): string {
+    const [{ key, auth }, filed] = [ingress, this.filedUsers(ingress)]
+    if (this.#isForeign(present) && !(auth === '' && this.#isLeftOver(present))) return filed || present
+    if (present !== '' && !present.startsWith(APPLICATION_USERS_PREFIX)) return present
     const before = this.#former.get(key)
     const isDropped = before === undefined
       ? auth === ''
@@ -104,14 +121,10 @@ export class ReleaseAccess {
     return filed || (isDropped ? '' : present)
   }
 
-  /** The users of a file may have ended with their application, and they yield to those of the route's new file. */
+  /** The users of a file yield to those of the route's new file. If they have ended, the route returns closed. */
   #recorded ({ route, auth }: Ingress): Access {
     const access = accessIn(this.#snapshot.find(ACCESS_RECORD.name, route)?.definition ?? {})
-    if (!access.auth.startsWith(APPLICATION_USERS_PREFIX)) return access
-    const owner = [...this.#snapshot.applications].find(([name]) => access.auth.startsWith(usersPrefix(name)))
-    const exists = [...owner?.[1].revisions.values() ?? []]
-      .some(({ app, spec }) => usersSecretsOf(app, spec).includes(access.auth))
-    return exists && !auth ? access : { ...access, auth: '' }
+    return auth && access.auth.startsWith(APPLICATION_USERS_PREFIX) ? { ...access, auth: '' } : access
   }
 
   #fromOthers (service: string, ingress: Ingress): Inheritance {

@@ -8,8 +8,8 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type ApplicationSettings, bySpecificity, isMoving, isUdp, lifeOf, type Match, type Purge, ROUTE, type RouteGroup,
-  routeEntryOf, TCP_IDLE_SECONDS
+  type ApplicationSettings, bySpecificity, FILED_USERS_TAG, isMoving, isUdp, lifeOf, type Match, type Purge, ROUTE,
+  type RouteGroup, routeEntryOf, TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { supportsHolds } from '../../compat.ts'
@@ -79,15 +79,19 @@ function planRoute (claims: Claims, access: ReleaseAccess, rollout: RolloutState
   const [{ ingress, rank, plan }] = claims
   const row = routeOf(ingress, rollout)
   const definition = withPurge(definitionOf(claims, row, access, rollout), row?.definition)
+  const { [FILED_USERS_TAG]: tagged = '', ...others } = row?.tags ?? {}
+  const filed = access.filedUsers(ingress) ?? ''
   // The balancers name this service as the cause of an outage.
-  const tags = { ...row?.tags, [TAGS.app]: rollout.name, [TAGS.service]: plan.service.name }
+  const tags = {
+    ...others, [TAGS.app]: rollout.name, [TAGS.service]: plan.service.name, ...filed && { [FILED_USERS_TAG]: filed }
+  }
   if (row === undefined) {
     // Until a replica runs, a new route would only take requests away from a less specific route.
     if (rank === RANK.coming && !plan.next?.members.some(isUp)) return []
     const fields = { definition, keys: [ingress.key], tags }
     return [create(ROUTE.name, ingress.route, fields, `${plan.service.name} has it`)]
   }
-  if (isDeepStrictEqual(definition, row.definition)) return []
+  if (isDeepStrictEqual(definition, row.definition) && tagged === filed) return []
   const reason = `${describe(definition)}${definition['hold'] === true ? '; requests wait while none serves' : ''}`
   return [change(row, { definition, tags }, reason, rollout.lastChangeOf(plan.replicas.map(replica => replica.row)))]
 }
