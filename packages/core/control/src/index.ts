@@ -46,7 +46,7 @@ export { withUsualKeys, withUsualSpelling } from './registry/new-keys.ts'
 export { KEY } from './registry/shape.ts'
 export { holderText, keysOf, nameKey } from './registry/unique-keys.ts'
 export { adoptedKind } from './roles/kind-adoption.ts'
-export { isSameSchema } from './roles/kinds.ts'
+export { checkRoleKinds, isSameSchema } from './roles/kinds.ts'
 export { mayRunOn, type Placement, runsOn } from './roles/placement.ts'
 export {
   fenceOf, grantsOf, holdersOf, type MissingCapability, missingCapabilities, missingForBootstrap, roleAt,
