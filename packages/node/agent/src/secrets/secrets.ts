@@ -5,6 +5,7 @@
  */
 import { encodeRecoveryKey } from '@hivemind/api'
 import { HivemindError, invariant, type NodeId } from '@hivemind/base'
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import {
   type Control, errorFromCode as controlErrorFrom, type EntryBodies, fenceOf, isForVoters, placingFields, precheck,
   presentSecretKey, readableBy, rotationClaim, type Secret, unseenKeyClaim
@@ -154,6 +155,9 @@ export class Secrets implements VoterRequests {
     if (!readableBy(state, { role, node: from })(name)) {
       if (isForVoters(name) && !state.voters.includes(from))
         throw denied(`${name} is only for voters, and role ${role} runs on ${from}, which does not vote`)
+      const [owner = ''] = name.split('.')
+      if (!state.roles.has(owner) && SHIPPED_ROLES.some(one => one.name === owner && one.protects.secrets?.length))
+        throw denied(`nobody gets ${name} while role ${owner} is disabled: hivemind role enable ${owner}`)
       throw denied(placingFields(state, name).length > 0
         ? `${name} is only for the nodes of the resources that name it, and ${from} has none`
         : `role ${role} may not read ${name}: hivemind secret set ${name} --keep-value --add-roles ${role}`)

@@ -26,7 +26,7 @@ function stateWith (node: NodeId, named = 'apps.one') {
     roles: new Map(Object.entries(roles).map(([id, own]) => [id, { ...lead, id, holders: 0, members: [], ...own }])),
     grants: new Map(['host', 'other'].flatMap(role => [a, b].map(member =>
       [`${role}/${member}`, { ...grant, id: `${role}/${member}`, role, member }]))),
-    secrets: new Map(['apps.one', 'apps.two', 'fleet.token', FOR_VOTERS].map(id => [id, {
+    secrets: new Map(['apps.one', 'apps.two', 'fleet.token', 'hivemind-deployer.one', FOR_VOTERS].map(id => [id, {
       id, version: 1, roles: id === FOR_VOTERS ? ['host'] : [], key: keyId(key), changedIndex: 0,
       sealed: seal(key, Buffer.from('value'), { name: id, version: 1 })
     }])),
@@ -57,6 +57,11 @@ t.test('a voter gives the secret of a guest to its node, and to no other node or
 t.test('a guest that names the secret of another role gets nothing', async t => {
   state = stateWith(a, 'fleet.token')
   await t.rejects(read('fleet.token', a), DENIED)
+})
+
+t.test('the refusal of a secret whose deployer is disabled says to enable that role', async t => {
+  state = stateWith(a, 'hivemind-deployer.one')
+  await t.rejects(read('hivemind-deployer.one', a), { ...DENIED, message: /: hivemind role enable hivemind-deployer$/ })
 })
 
 t.test('a secret for voters reaches no other node, although that holds its role', async t => {

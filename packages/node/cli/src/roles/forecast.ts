@@ -4,7 +4,8 @@ import { HivemindError, type Tags } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
 import type { Context } from '@hivemind/command'
 import { lossesOfRole, lossesOfWrite } from '@hivemind/command/roles'
-import { departureOf, departureText, lostByRenaming, mayRunOn, type Node } from './departures.ts'
+import { type Departure, departureOf, departureText, lostByRenaming, mayRunOn, type Node } from './departures.ts'
+import { OUTAGES, outageLines } from './outages.ts'
 
 /** If the agent does not answer, the command's own request reports that. */
 function asEmpty (error: unknown): { readonly items: readonly never[] } {
@@ -21,6 +22,16 @@ const listNodes = async (context: Context): Promise<readonly Member[]> =>
 const findNode = (nodes: readonly Node[], text: string): Node | undefined =>
   nodes.find(({ id, name }) => id === text || name === text.toLowerCase())
 
+async function forecastOutage (context: Context, { name, source }: Role, { isLast }: Departure): Promise<string[]> {
+  const outage = isLast && shippedRoleOf(name, source) !== undefined ? OUTAGES[name] : null
+  if (outage == null) return []
+  const { kind } = outage
+  const { items } = kind === undefined
+    ? { items: [] }
+    : await (await context.client()).call('resource-list', { query: { kind } }).catch(asEmpty)
+  return outageLines(outage, items.map(one => one.name))
+}
+
 /** @param tagsAfter - returns null for a node that leaves the cluster */
 export async function forecastNode (
   context: Context, nameOrId: string, tagsAfter: (present: Tags) => Tags | null
@@ -36,7 +47,8 @@ export async function forecastNode (
     if (departure === null) return await lossesOfRole(context, role, [change])
     // It goes without saying that a removed node stops its roles.
     const own = tags !== null || departure.isLast ? [departureText(role.name, departure)] : []
-    return [...own, ...await lossesOfRole(context, role, [change, { type: 'disabled', ...departure }])]
+    const outage = await forecastOutage(context, role, departure)
+    return [...own, ...outage, ...await lossesOfRole(context, role, [change, { type: 'disabled', ...departure }])]
   }))).flat()
 }
 
@@ -67,6 +79,7 @@ export async function forecastRole (
   // These are two requests, because the present code may be unable to read the settings of the next version.
   return [
     ...departure === null || namesNodes ? [] : [departureText(role.name, departure)],
+    ...departure === null ? [] : await forecastOutage(context, role, departure),
     ...departure === null ? [] : await lossesOfRole(context, role, [{ type: 'disabled', ...departure }]),
     ...config === undefined ? [] : await lossesOfRole(context, role, [{ type: 'settings', config }]),
     ...config !== undefined && await awaitsUpgrade(context, role)
@@ -74,6 +87,10 @@ export async function forecastRole (
       : []
   ]
 }
+
+/** What the updates of roles interrupt, although their settings stay. */
+export const forecastUpdates = async (context: Context, roles: readonly Role[]): Promise<readonly string[]> =>
+  (await Promise.all(roles.map(one => lossesOfRole(context, one, [{ type: 'settings', config: one.config }])))).flat()
 
 /** Whether the log still has the previous release's manifest of a shipped role, which any update replaces. */
 async function awaitsUpgrade (context: Context, { name, source }: Role): Promise<boolean> {

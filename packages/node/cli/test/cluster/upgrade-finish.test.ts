@@ -25,8 +25,9 @@ t.test('upgrade finish updates changed shipped roles, but not the role of a team
 })
 
 t.test('a dry run only names the outdated roles', async t => {
-  const { out, asked } = await withAgent(t, cluster, ['upgrade', 'finish', '--dry-run'])
+  const { out, err, asked } = await withAgent(t, cluster, ['upgrade', 'finish', '--dry-run'])
   t.match(out, /would update nginx, fleet/)
+  t.match(err, /warning: this restarts nginx, fleet .* no node can go back/)
   t.same(updated(asked), [])
 })
 

@@ -1,6 +1,8 @@
 /** Which holders a change takes a role from, and which settings a renamed node loses. */
+import { kindsOf, SHIPPED_ROLES } from '@hivemind/catalogue'
 import t from 'tap'
 import { departureOf, isChosen, lostByRenaming, mayRunOn, type Node } from '../../src/roles/departures.ts'
+import { OUTAGES, outageLines } from '../../src/roles/outages.ts'
 
 const node = (name: string, more: Partial<Node> = {}): Node => ({
   id: `ID-${name}`,
@@ -36,4 +38,13 @@ t.test('a renamed node loses a setting that has only its old name', async t => {
   t.match(lostByRenaming(roles, 'a', 'y'), { length: 1, 0: /^takes the setting listen\.a of dns .*--set listen\.y=/ })
   t.strictSame(lostByRenaming(roles, 'a', 'x'), [])
   t.strictSame(lostByRenaming(roles, 'b', 'y'), [])
+})
+
+t.test('each shipped role says what ends with its last holder, unless it serves nothing', async t => {
+  t.strictSame(Object.keys(OUTAGES).sort(), SHIPPED_ROLES.map(({ name }) => name).sort())
+  const kinds = SHIPPED_ROLES.flatMap(kindsOf)
+  t.strictSame(Object.values(OUTAGES).flatMap(one => one?.kind ?? []).filter(kind => !kinds.includes(kind)), [])
+  t.strictSame(['', 'ab', 'abcdef'].map(names => outageLines({ kind: 'route', loss: 'ends' }, [...names])),
+    [[], ['ends: a, b'], ['ends: a, b, c, d, e and others']])
+  t.strictSame(outageLines({ loss: 'ends all' }, []), ['ends all'])
 })

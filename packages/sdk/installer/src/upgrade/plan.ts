@@ -71,6 +71,7 @@ export const upgradePlanText = ({ nodes, voters }: UpgradePlan, release: Release
     `(${originsOf(release)}) in this order:`,
   ...nodes.map(({ member, machine: { destination, survey } }) =>
     `  ${member.name} (${destination}), ${survey.isUpgrading ? 'where an earlier run has stopped' : `from ${survey.version}`}`),
-  'Each agent restarts, while its guests and load balancer keep running.',
+  'Each agent restarts, while its guests and load balancer keep running. Meanwhile its name server is silent, and ' +
+    'its floating addresses leave it.',
   ...voters < 3 ? ['note: with fewer than three voters, the cluster accepts no changes while a voter restarts'] : []
 ].join('\n')

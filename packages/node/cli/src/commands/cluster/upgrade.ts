@@ -2,6 +2,7 @@
 import type { Member, Status } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand, errorOf, usageError } from '@hivemind/command'
+import { announce } from '@hivemind/command/input'
 import {
   checkOption, dryRunOf, fields, reasonOption, renderTable, type Style, showOrWatch, yesOption
 } from '@hivemind/command/output'
@@ -136,12 +137,17 @@ export const upgradeFinish = defineCommand({
     const { items: members, meta } = await client.call('member-list')
     const version = commonVersion(members)
     const outdated = await outdatedRoles(client)
+    const roles = outdated.map(({ name }) => name)
+    const losses = [
+      `restarts ${roles.join(', ')} on one node at a time, and then no node can go back to the release before`,
+      ...await (await import('../../roles/forecast.ts')).forecastUpdates(context, outdated)
+    ]
+    if (roles.length > 0) await announce(context, losses, { yes: true })
     for (const { name, update } of outdated) {
       if (update === null) await client.call('role-update', { params: { name }, body: { reason, ...dryRunOf(dryRun) } })
       const exit = dryRun ? EXIT.ok : await followUpdate(context, name, undefined)
       if (exit !== EXIT.ok) return exit
     }
-    const roles = outdated.map(({ name }) => name)
     const done = dryRun
       ? `would update ${roles.join(', ')} (dry run: nothing was changed)`
       : `updated ${roles.join(', ')}`
