@@ -163,7 +163,7 @@ export const queryCommands: Readonly<Record<string, CommandInput>> = {
     examples: ['hivemind app show shop', 'hivemind app show shop -w']
   },
   'app history': {
-    about: 'List the last ten releases of an application: their commits, who ordered them and why, and what became of them.',
+    about: 'List the kept releases of an application: their commits, who ordered them and why, and what became of them.',
     arguments: ['name'],
     columns: ['release', 'state', 'origin', 'at', 'author', 'commit', 'message', 'changed', 'verdict', 'reason'],
     examples: ['hivemind app history shop']

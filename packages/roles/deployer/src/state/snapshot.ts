@@ -260,7 +260,7 @@ export class Snapshot {
       .filter(({ isJob, isRun }) => !isJob && !isRun)
       .flatMap(replica => listOf<{ network?: unknown } | null>(replica.row.definition['networks'])
         .map(card => ({ network: card?.network, replica })))
-    return new Map(Map.groupBy(cards, ({ network }) => network).entries().map(([network, own]) => {
+    return new Map([...Map.groupBy(cards, ({ network }) => network)].map(([network, own]) => {
       const replicas = own.map(({ replica }) => replica)
       return [network, { replicas, areLive: replicas.every(({ isLive }) => isLive) }]
     }))

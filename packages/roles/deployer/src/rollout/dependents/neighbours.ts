@@ -80,4 +80,4 @@ function planReplica (
 
 /** One that has never been healthy may be a database in a long recovery. */
 const mayRestart = (replica: Replica): boolean =>
-  replica.phase === 'running' && !isStarting(replica) && (replica.health !== 'unhealthy' || replica.wasHealthy)
+  replica.phase === 'running' && !isStarting(replica) && (replica.health !== 'unhealthy' || replica.wasHealthy === true)

@@ -85,9 +85,10 @@ export class ReleaseAccess {
   /** Whether these are the users of a file that no kept release has, so that their secret is deleted. */
   hasEnded (secret: string): boolean {
     if (!secret.startsWith(APPLICATION_USERS_PREFIX)) return false
-    if (this.#next.values().some(({ auth }) => auth === secret)) return false
+    if ([...this.#next.values()].some(({ auth }) => auth === secret)) return false
     const owner = [...this.#snapshot.applications].find(([name]) => secret.startsWith(usersPrefix(name)))
-    return !owner?.[1].revisions.values().some(({ app, spec }) => usersSecretsOf(app, spec).includes(secret))
+    const revisions = [...owner?.[1].revisions.values() ?? []]
+    return !revisions.some(({ app, spec }) => usersSecretsOf(app, spec).includes(secret))
   }
 
   /** The users that the files give to a route, unless it has the password of a command. */
