@@ -12,6 +12,7 @@ export { applicationDeed, type Deed } from './application-deeds.ts'
 export { applicationOf } from './applications.ts'
 export { OLD_WORDS } from './compat.ts'
 export { type Operation, operatorRightsOf } from './operator-rights.ts'
+export { OUTAGES, outageLines } from './outages.ts'
 export {
   type CommandPermission, commandPermission, permissionOfLine, permissionText, shippedPermission
 } from './permissions.ts'

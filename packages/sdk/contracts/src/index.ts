@@ -5,6 +5,7 @@
 export {
   claimantOfAsk, closedTagIn, isTokenActor, SharedLimit, STORED_SHARE, type Stock, stockRefusal
 } from '@hivemind/base'
+export * from './address-range.ts'
 export * from './applications/application.ts'
 export * from './applications/job.ts'
 export * from './applications/logs.ts'
@@ -37,7 +38,6 @@ export * from './life-cycle/reports.ts'
 export * from './life-cycle/state.ts'
 export * from './life-cycle/transitions.ts'
 export * from './network/address.ts'
-export * from './network/address-range.ts'
 export * from './network/certificate.ts'
 export * from './network/closed-addresses.ts'
 export * from './network/dns-record.ts'

@@ -1,11 +1,10 @@
 /** Asks the roles what a change of a node, a role or a resource would take away. The lines are for `announce`. */
 import type { Member, Resource, Role } from '@hivemind/api'
 import { HivemindError, type Tags } from '@hivemind/base'
-import { shippedRoleOf } from '@hivemind/catalogue'
+import { OUTAGES, outageLines, shippedRoleOf } from '@hivemind/catalogue'
 import type { Context } from '@hivemind/command'
 import { lossesOfRole, lossesOfWrite } from '@hivemind/command/roles'
 import { type Departure, departureOf, departureText, lostByRenaming, mayRunOn, type Node } from './departures.ts'
-import { OUTAGES, outageLines } from './outages.ts'
 
 /** If the agent does not answer, the command's own request reports that. */
 function asEmpty (error: unknown): { readonly items: readonly never[] } {

@@ -1,8 +1,7 @@
 /** Which holders a change takes a role from, and which settings a renamed node loses. */
-import { kindsOf, SHIPPED_ROLES } from '@hivemind/catalogue'
+import { kindsOf, OUTAGES, outageLines, SHIPPED_ROLES } from '@hivemind/catalogue'
 import t from 'tap'
 import { departureOf, isChosen, lostByRenaming, mayRunOn, type Node } from '../../src/roles/departures.ts'
-import { OUTAGES, outageLines } from '../../src/roles/outages.ts'
 
 const node = (name: string, more: Partial<Node> = {}): Node => ({
   id: `ID-${name}`,

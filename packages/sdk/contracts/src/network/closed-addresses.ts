@@ -4,9 +4,9 @@
  * that connects checks the address to which a name has resolved. Pure.
  */
 
+import { type AddressRange, containsRange, parseRange, throughNat64 } from '../address-range.ts'
 import { ADMIN_ONLY_TAG } from '../guests/admin-only.ts'
 import { APPLICATION_TAG, GUEST_KINDS } from '../guests/replica.ts'
-import { type AddressRange, containsRange, parseRange, throughNat64 } from './address-range.ts'
 
 export interface AdminNetwork { readonly subnet: string, readonly application: string }
 

@@ -1,7 +1,7 @@
 /** What the log says about a guest. Any node can publish anything, so readers of feeds compare it with this. Pure. */
 import * as z from 'zod'
+import { containsRange, parseRange } from '../address-range.ts'
 import { guestName } from '../guests/guest-networks.ts'
-import { containsRange, parseRange } from './address-range.ts'
 
 /** The fields of a guest that say where, and under which names, it is reached. */
 export const loggedGuest = z.object({

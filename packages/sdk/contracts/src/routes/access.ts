@@ -1,5 +1,5 @@
 /** The *access rules* of a route: its password, its networks, and the directives that admit or deny clients. Pure. */
-import { containsRange, parseRange } from '../network/address-range.ts'
+import { containsRange, parseRange } from '../address-range.ts'
 import { PRIVATE_NETWORKS } from './claim.ts'
 import { DIRECTIVES_MAX } from './route.ts'
 
