@@ -72,7 +72,7 @@ async function permissionTable (): Promise<string> {
   })
   return [
     '// Made by `npm run docs -- --fix` from the permissions of commands and routes; edit there.',
-    "import type { CommandRight } from '../command-right.ts'\n",
+    "import type { CommandRight } from '../permissions.ts'\n",
     'export const COMMAND_RIGHTS = new Map<string, CommandRight>([', ...rows.sort(), '])\n'
   ].join('\n')
 }

@@ -159,4 +159,4 @@ export const role = defineRole({
 /** For the catalogue: routes are not served while no node holds this role, which the agent reports as a problem. */
 export const monitoring = { serves: [{ kind: ROUTE.name, noun: 'route', list: 'route list' }] }
 
-export { problemTypes } from './problem-types.ts'
+export { problemTypes } from './problem-types/index.ts'

@@ -6,6 +6,12 @@ import { SHIPPED_ROLES } from './generated/roles.ts'
 
 const RIGHTS: ReadonlyArray<AskPermission['needs']> = ['viewer', 'operator', 'admin', 'root']
 
+/** Who may use a command that hivemind ships. */
+export interface CommandRight extends Omit<AskPermission, 'stricter'> {
+  /** What it needs with any of these options. */
+  readonly stricter?: { readonly needs: AskPermission['needs'], readonly options: readonly string[] }
+}
+
 /** Who may send an ask to a role. */
 export interface CommandPermission extends AskPermission { readonly role: string }
 

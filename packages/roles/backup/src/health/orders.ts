@@ -2,8 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { incomplete } from '@hivemind/role'
 import type { Holder } from '../holder.ts'
-import { repairStep } from '../monitoring/problem-types.ts'
 import type { BackupContext, Worker } from '../worker.ts'
+import { ONLY_DAMAGED, repairStep } from './advice.ts'
 import { newHealth, writeHealth } from './damage.ts'
 import { generationOf, hasOnlyDamagedBackups, presentFolder } from './generations.ts'
 
@@ -16,12 +16,6 @@ export interface ReadResult {
   readonly cause: string
   readonly remedy: string
 }
-
-export const ONLY_DAMAGED = {
-  cause: 'all backups of its data are in a damaged folder',
-  remedy: 'Restore one, with --salvage if necessary, and back it up again. If nobody needs them, delete that folder, ' +
-    'and repeat hivemind backup enable with --forget-missing'
-} as const
 
 function requireHealth ({ view }: BackupContext): void {
   if (!view.keepsHealth) throw new Error('repositories are read back and repaired only after hivemind upgrade finish')

@@ -1,6 +1,7 @@
 /** The types of problems that the role reports. Pure. */
 import { BACKUP_ROLE } from '@hivemind/contracts'
-import { type CommandWords, defineProblem, hivemind, problemFactory, type Step, step } from '@hivemind/role'
+import { type CommandWords, defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
+import { repairStep } from '../health/advice.ts'
 
 /** What gets backed up. */
 const SUBJECTS = ['app', 'volume', 'vm', 'cluster'] as const
@@ -17,9 +18,6 @@ const keysFiles = (isS3: boolean): readonly string[] => isS3 ? ['FILE'] : []
 
 const enableCommand = (isS3 = false): CommandWords =>
   hivemind`backup enable REPOSITORY --keys-file ${keysFiles(isS3)} --recovery-key-file FILE`
-
-export const repairStep = (subject: string): Step =>
-  step('Begin a new repository beside it, which deletes nothing: ', hivemind`backup repair ${subject}`)
 
 /** The type for an activity that keeps failing. */
 const failure = (meaning: string, predicate: string) => defineProblem({

@@ -3,10 +3,8 @@
  * with a secret that the clusters share. `lua/marks.lua` writes and checks the same format.
  */
 import { createHmac } from 'node:crypto'
+import { CLUSTERS_SECRET } from '../routes/clusters.ts'
 import type { ProxyContext } from '../view.ts'
-
-/** The role may read secrets that begin with its name. */
-export const CLUSTERS_SECRET = 'nginx.clusters'
 
 const KEY = /^[!-~]{32,256}$/
 const KEYS_MAX = 4

@@ -1,9 +1,9 @@
 /** Problems and metrics of routes with other clusters. Pure. */
 import { counter, gauge, type Metric, type Problem } from '@hivemind/role'
 import type { Statistics } from '../control/statistics.ts'
-import { problem } from '../problem-types.ts'
+import { problem } from '../problem-types/index.ts'
+import { CLUSTERS_SECRET } from '../routes/clusters.ts'
 import type { Route } from '../routes/route.ts'
-import { CLUSTERS_SECRET } from './marks.ts'
 import type { Exchange } from './other-clusters.ts'
 import { takesRequests } from './peers.ts'
 

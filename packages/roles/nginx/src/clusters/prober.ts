@@ -7,9 +7,9 @@ import type { IncomingMessage } from 'node:http'
 import type { Endpoint } from '@hivemind/system'
 import * as z from 'zod'
 import { ConnectionPool, readBody, sendRequest } from '../http-sender.ts'
-import { CLUSTER_HEADER, type Cluster, isPrivate } from '../routes/clusters.ts'
+import { CLUSTER_HEADER, CLUSTERS_SECRET, type Cluster, isPrivate } from '../routes/clusters.ts'
 import type { Route } from '../routes/route.ts'
-import { CLUSTERS_SECRET, markOf } from './marks.ts'
+import { markOf } from './marks.ts'
 
 const TIMEOUT_MS = 2_000
 const ANSWER_MAX = 1_024

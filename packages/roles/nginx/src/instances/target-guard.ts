@@ -5,7 +5,7 @@
 import type { Problem } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
 import { supportsAdminTargets, TargetRuleMigration } from '../compat.ts'
-import { problem } from '../problem-types.ts'
+import { problem } from '../problem-types/index.ts'
 import type { Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import {

@@ -12,6 +12,9 @@ import { parseTargetOf, type ServerTarget } from './target.ts'
 /** The header that authenticates a request from another cluster (`clusters/marks.ts`). */
 export const CLUSTER_HEADER = 'X-Hivemind-Cluster'
 
+/** It signs that header. The role may read secrets that begin with its name. */
+export const CLUSTERS_SECRET = 'nginx.clusters'
+
 /** With this value in place of addresses, the route takes requests of other clusters, and sends none. */
 const RECEIVE_ONLY = 'receive-only'
 

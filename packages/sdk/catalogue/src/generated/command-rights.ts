@@ -1,5 +1,5 @@
 // Made by `npm run docs -- --fix` from the permissions of commands and routes; edit there.
-import type { CommandRight } from '../command-right.ts'
+import type { CommandRight } from '../permissions.ts'
 
 export const COMMAND_RIGHTS = new Map<string, CommandRight>([
   ['access-token create', {"needs":"admin"}],

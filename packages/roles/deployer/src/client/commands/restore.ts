@@ -14,9 +14,8 @@ import {
 } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import {
-  APPLICATION_LIMITS, type AppStatus, DEPLOYER, 
-  hasDamagedBackup,type RestorePlan, type RestoreRequest, restoreText, type Salvaged,
-  salvageLines, stallWatch
+  APPLICATION_LIMITS, type AppStatus, DEPLOYER, hasDamagedBackup, type RestorePlan, type RestoreRequest, restoreText,
+  type Salvaged, salvageLines, stallWatch
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { chosenBackup } from '../cluster/release-backup.ts'

@@ -1,10 +1,8 @@
 /** The types of problems of the guests' networks. Pure. */
 import { defineProblem, type Step, step } from '@hivemind/role'
-import type { Flow } from '../networks/watch/drops.ts'
-import type { Route } from '../networks/watch/routes.ts'
 
 export interface OfNetwork { readonly network: string, readonly node: string }
-export interface ForeignRoutes { readonly routes: readonly Route[], readonly isInUse: boolean }
+export interface ForeignRoutes { readonly routes: ReadonlyArray<{ readonly text: string }>, readonly isInUse: boolean }
 
 export interface BrokenTunnel {
   readonly ends: readonly string[]
@@ -29,11 +27,11 @@ function tunnelRemedy ({ ends, port, mtu }: BrokenTunnel): readonly Step[] {
       ]
 }
 
-const DROPPED: Readonly<Record<Flow, string>> = {
+const DROPPED = {
   inside: 'the packets that the node forwards for guests',
   outside: 'the packets that the node forwards from guests to the outside',
   resolver: 'the DNS queries of guests'
-}
+} as const
 
 export const networkProblemTypes = {
   'network-fails': defineProblem({
@@ -90,7 +88,7 @@ export const networkProblemTypes = {
     about: ['network'],
     meaning: 'Another firewall on the node drops the connections of guests.',
     advice: '[Let it accept the devices `hn*`](../how-to/guest-networks.md#what-a-node-needs).',
-    cause: ({ network, node, flow }: OfNetwork & { flow: Flow }) =>
+    cause: ({ network, node, flow }: OfNetwork & { flow: keyof typeof DROPPED }) =>
       `another firewall on ${node} drops ${DROPPED[flow]}, which affects the network ${network}`,
     remedy: ({ node, flow }) => [
       step(`Find its ${flow === 'resolver' ? 'input' : 'forward'} chain on ${node} (`, ['nft', 'list', 'ruleset'], ','),

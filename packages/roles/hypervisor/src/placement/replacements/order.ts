@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
-  hasDamagedBackup, isSalvaged,isSuspended, type ReplacementDraft, replacementRows, restoreStatus, restoreText, salvageLines,
-  stallWatch
+  hasDamagedBackup, isSalvaged, isSuspended, type ReplacementDraft, replacementRows, restoreStatus, restoreText,
+  salvageLines, stallWatch
 } from '@hivemind/contracts'
 import { incomplete, type ResourceRow, steadyNow } from '@hivemind/role'
 import { isGuest, type Vm } from '../../shared/vm.ts'

@@ -1,14 +1,14 @@
 /** The types of problems that the role reports. Pure. */
 import { APPLICATION_USERS_PREFIX, isStream, permissionAdvice } from '@hivemind/contracts'
 import { defineProblem, hivemind, problemFactory, type Severity, type Step, step } from '@hivemind/role'
-import { CLUSTERS_SECRET } from './clusters/marks.ts'
-import { HANG_ADVICE } from './monitoring/connect-advice.ts'
+import { CLUSTERS_SECRET } from '../routes/clusters.ts'
+import { permitFor } from '../routes/target-rule.ts'
+import type { Offer } from '../selection/offers.ts'
+import { HANG_ADVICE } from './connect-advice.ts'
 import {
   type ClosedTarget, closedTargetRemedy, connectionCause, connectionRemedy, type FailedConnection, noInstanceCause,
   noInstanceRemedy, othersText, type Vacancy
-} from './monitoring/route-explanations.ts'
-import { permitFor } from './routes/target-rule.ts'
-import type { Offer } from './selection/offers.ts'
+} from './route-explanations.ts'
 
 /** After its boot, a drained balancer reaches nothing for some seconds. Others have its clients then. */
 interface Relief { readonly isRelieved?: boolean | undefined }

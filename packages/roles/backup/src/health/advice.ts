@@ -1,0 +1,11 @@
+/** What to do about a damaged repository. Pure. */
+import { hivemind, type Step, step } from '@hivemind/role'
+
+export const repairStep = (subject: string): Step =>
+  step('Begin a new repository beside it, which deletes nothing: ', hivemind`backup repair ${subject}`)
+
+export const ONLY_DAMAGED = {
+  cause: 'all backups of its data are in a damaged folder',
+  remedy: 'Restore one, with --salvage if necessary, and back it up again. If nobody needs them, delete that folder, ' +
+    'and repeat hivemind backup enable with --forget-missing'
+} as const
