@@ -86,6 +86,16 @@ t.test('problems that do not fit into the fact of a node are counted, and the wo
   t.same(decodeProblems(encodeProblems('b', [PROBLEM]), 'b', 0), [PROBLEM])
 })
 
+t.test('steps push no problem out of the fact of a node, and a long remedy stays whole', async t => {
+  const many = Array.from({ length: 100 }, (_, at): NodeProblem => {
+    const [text, word] = ['x'.repeat(at === 0 ? 401 : 400), createHash('sha512').update(String(at)).digest('base64')]
+    return { ...PROBLEM, object: `route/r${at}`, since: at, remedy: text, steps: [{ text, command: [word] }] }
+  })
+  const sent = (problems: readonly NodeProblem[]) => decodeProblems(encodeProblems('b', problems), 'b', 0)
+  t.strictSame(sent(many).map(({ remedy }) => remedy), many.map(({ remedy }) => remedy))
+  t.same(sent(many.slice(0, 5)), many.slice(0, 5), 'steps stay while there is room')
+})
+
 t.test('a name or a series that comes twice does not spoil a scrape', async t => {
   const family = { name: 'x', type: 'gauge', about: 'a\nb', samples: [[{ k: '"' }, 1], [{ k: '"' }, 2]] } as const
   t.equal(expositionText([family, { ...family, about: 'other' }]),
