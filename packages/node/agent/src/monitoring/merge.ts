@@ -36,9 +36,17 @@ export function isOfDisabledRole ({ roles }: Pick<Control, 'roles'>, problem: Om
     !roles.has(object.slice('role/'.length))
 }
 
+/** Whether a role reports about the cluster, another role, or a node that does not say so itself. */
+function isAboutOthers ({ role, object, nodes }: ClusterProblem): boolean {
+  const [kind, name = ''] = object.split('/')
+  return role !== '' &&
+    (kind === 'cluster' || (kind === 'role' && name !== role) || (kind === 'node' && !nodes.includes(name)))
+}
+
 /**
  * Give a problem the traits that this release declares for its type. Its report may lack them, or come from a node that
  * was broken into. Only a team's role is taken at its word, because the catalogue does not have its types.
+ * No role declares others down or silent, because that would mute their problems, or keep them from ending.
  */
 export function withTraits ({ roles }: Pick<Control, 'roles'>, problem: ClusterProblem): ClusterProblem {
   const { impact, hidesOthers, ...plain } = problem
@@ -50,9 +58,10 @@ export function withTraits ({ roles }: Pick<Control, 'roles'>, problem: ClusterP
   const traits = isOfTeam ? problem : declaredProblem(owner, type)
   const isAdminOnly = traits?.adminOnly === true ||
     SHIPPED_ROLES.some(({ name, monitoring }) => monitoring?.adminOnly && (role === name || object === `role/${name}`))
+  const isOwn = !isAboutOthers(problem)
   return {
-    ...plain, ...traits?.impact && { impact: traits.impact }, ...traits?.hidesOthers && { hidesOthers: true },
-    ...isAdminOnly && { adminOnly: true }
+    ...plain, ...traits?.impact && (isOwn || traits.impact === 'aside') && { impact: traits.impact },
+    ...isOwn && traits?.hidesOthers && { hidesOthers: true }, ...isAdminOnly && { adminOnly: true }
   }
 }
 

@@ -190,3 +190,12 @@ t.test('only the role of a team decides the traits of its problems', async t => 
   t.strictSame(withTraits(from('path'), claimed), claimed)
   t.equal(withTraits(from('path'), { ...PROBLEM, type: 'more-problems' }).hidesOthers, true)
 })
+
+t.test('the role of a team declares only itself and its reporting nodes down or silent', async t => {
+  const control = { roles: new Map([['queue', { source: { type: 'path', at: 'queue' } }]]) } as never
+  const claimed = { ...PROBLEM, role: 'queue', nodes: ['b'], impact: 'outage', hidesOthers: true } as const
+  const all = ['role/queue', 'node/b', 'role/nginx', 'node/c', 'cluster']
+    .map(object => withTraits(control, { ...claimed, object }))
+  for (const trait of ['impact', 'hidesOthers'])
+    t.strictSame(all.filter(one => trait in one).map(({ object }) => object), ['role/queue', 'node/b'], trait)
+})
