@@ -105,6 +105,7 @@ export interface Message {
 /** Chat services refuse long texts. */
 const TEXTS_MAX = 20
 const EFFECTS_MAX = 10
+const CRITICAL_EFFECTS_MAX = 3
 
 export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 24)
 
@@ -119,6 +120,18 @@ function textOf ([{ state, problem }, ...effects]: Incident): string {
     remedy,
     ...effects.length === 0 ? [] : [`It affects ${named.join(', ')}${more}.`]
   ].join('\n  ')
+}
+
+const isCritical = ({ state, problem }: Notice): boolean => state === 'began' && problem.severity === 'critical'
+
+/**
+ * Critical effects with a remedy of their own are told in full, as far as there is room. Their cause may be inferred
+ * wrongly, and users cannot always wait for its repair.
+ */
+function textsOf ([head, ...effects]: Incident, room: number): readonly string[] {
+  const remedyOf = ({ problem }: Notice): string => 'remedy' in problem ? problem.remedy : ''
+  const told = effects.filter(one => isCritical(one) && remedyOf(one) !== remedyOf(head)).slice(0, room)
+  return [textOf([head, ...effects.filter(one => !told.includes(one))]), ...told.map(one => textOf([one]))]
 }
 
 export function messageOf (cluster: Cluster, incidents: readonly Incident[]): Message {
@@ -138,9 +151,13 @@ export function messageOf (cluster: Cluster, incidents: readonly Incident[]): Me
       since: new Date(since).toISOString()
     }
   })
-  const texts = incidents.slice(0, TEXTS_MAX).map(textOf)
+  const shown = incidents.slice(0, TEXTS_MAX)
+  const room = Math.min(CRITICAL_EFFECTS_MAX, Math.floor(TEXTS_MAX / shown.length) - 1)
+  const texts = shown.flatMap(incident => textsOf(incident, room))
+  // A mild cause heads the message, and must not make it look harmless.
+  const alarm = incidents.flat().findIndex(isCritical) > 0 ? ' (critical)' : ''
   const [headline = ''] = (texts[0] ?? '').split('\n')
-  const subject = `${cluster.name}: ${rows.length > 1 ? `${rows.length} notices, first ` : ''}${headline}`
+  const subject = `${cluster.name}: ${rows.length > 1 ? `${rows.length} notices${alarm}, first ` : ''}${headline}`
   const untold = incidents.slice(TEXTS_MAX).flat().length
   const more = untold > 0 ? [`and ${untold} more: hivemind problems`] : []
   return {

@@ -83,6 +83,15 @@ t.test('a cause heads the message and is sent once, although it was found after 
   ]])
 })
 
+t.test('a critical effect of a mild cause shows in the subject, and keeps its words and its remedy', async t => {
+  const { hook, during } = await start(t)
+  await during(90, [{ ...EFFECT, severity: 'critical' }, FULL])
+  t.match(hook.bodies, [{
+    subject: '2 notices (critical), first warning: node/b',
+    text: 'critical: route/shop: it has no instance (on b)\n  This follows from node/b (disk-full).\n  Start one.'
+  }])
+})
+
 t.test('a cause that is muted or was sent before hides no notice', async t => {
   const muted = { severity: 'warning', until: '', reason: 'known', by: 'order' } as const
   for (const cause of [FULL, { ...FULL, muted }]) {
