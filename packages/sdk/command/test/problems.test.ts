@@ -1,6 +1,7 @@
 /** Goal: the text of problems tells a cause first and once, and who can take a step. Method: examples. */
 import type { ClusterProblem } from '@hivemind/api'
 import t from 'tap'
+import { check, checksText } from '../src/health/checks.ts'
 import { problemsText } from '../src/health/problems.ts'
 
 const cause: ClusterProblem = {
@@ -22,4 +23,11 @@ t.test('a remedy stays one line unless a step needs somebody else', async t => {
   t.strictSame(linesOf({ ...cause, steps: [look, restart] }), [cause.cause, '→ Look. Restart.'])
   t.strictSame(linesOf({ ...cause, steps: [look, { ...restart, needs: 'admin' }] }),
     [cause.cause, '→ Look.', '→ [needs an admin] Restart.'])
+})
+
+t.test('a row of doctor also says who can take a step', async t => {
+  const steps = [{ text: 'Look.' }, { text: 'Restart.', needs: 'admin' }]
+  const row = check('cluster', ['vm/web', 'failing', 'it is sick', steps])
+  t.match(checksText([row], { colour: false, width: null, ascii: false }),
+    /→ Look\.\n +→ \[needs an admin] Restart\./)
 })

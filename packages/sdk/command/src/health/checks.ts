@@ -1,6 +1,7 @@
 /** The result of a health check, and how `doctor`, `role doctor` and `join --explain` print a list of them. */
 import { remedyText, type Step } from '@hivemind/base'
 import { type Paint, paint, printable, type Style, sign } from '../terminal/style.ts'
+import { remedyLines } from './problems.ts'
 
 export type Verdict = 'ok' | 'warning' | 'failing'
 export interface Check {
@@ -29,11 +30,12 @@ const VERDICTS: Readonly<Record<Check['verdict'], readonly [Paint, 'done' | 'war
 
 export function checksText (checks: readonly Check[], style: Style): string {
   const width = Math.max(...checks.map(({ name }) => name.length)) + 2
-  const lines = checks.flatMap(({ name, verdict, found, remedy }) => {
+  const lines = checks.flatMap(({ name, verdict, found, remedy, steps }) => {
     const [colour, mark] = VERDICTS[verdict]
     const word = paint(style, colour, `${sign(style, mark)} ${verdict.padEnd(8)}`)
     const line = `${word} ${name.padEnd(width)}${printable(found)}`
-    return remedy === '' ? [line] : [line, `${' '.repeat(12 + width)}${sign(style, 'arrow')} ${printable(remedy)}`]
+    const advice = remedy === '' ? [] : remedyLines({ remedy, steps }, style)
+    return [line, ...advice.map(text => ' '.repeat(12 + width) + text)]
   })
   const count = (verdict: Check['verdict']): number => checks.filter(each => each.verdict === verdict).length
   return [...lines, '', `${count('ok')} ok, ${count('warning')} warnings, ${count('failing')} failing`].join('\n')
