@@ -30,10 +30,16 @@ export const LEGACY_POOL_FIELDS = { portCheck: 'off' } as const
 export const toleratesClosedPorts = (pool: Pick<Pool, 'portCheck'> | undefined): boolean => pool?.portCheck !== 'on'
 
 /** Holders up to release 0.1.4 know an obstacle only by these prefixes of a machine's `reason`. */
-export const REASON_PREFIXES = { refused: 'refused: ', unreached: 'not reached: ' } as const
-const OBSTACLE_STATES = { refused: 'wanted', unreached: 'joined' } as const
+export const REASON_PREFIXES = { refused: 'refused: ', boot: 'first boot: ', unreached: 'not reached: ' } as const
+const OBSTACLE_STATES = { refused: 'wanted', boot: 'booting', unreached: 'joined' } as const
 
 /** Such a holder writes no mark for an obstacle, and does not remove ours when the machine advances. */
 export const hasObstacle = (machine: Pick<MachineRow, 'state' | 'reason' | 'obstacle'>, obstacle: Obstacle): boolean =>
   machine.state === OBSTACLE_STATES[obstacle] &&
   (machine.obstacle === obstacle || machine.reason.startsWith(REASON_PREFIXES[obstacle]))
+
+export interface PoolAnswer { readonly notes: readonly string[], readonly consequences?: readonly string[] }
+
+/** A holder of 0.1.4 has only the notes, among which those about replaced values begin with an option. */
+export const consequencesIn = ({ notes, consequences }: PoolAnswer): readonly string[] =>
+  consequences ?? notes.filter(note => !note.startsWith('--'))

@@ -25,8 +25,8 @@ type Name = keyof typeof TAGS
 
 export type Marks = { readonly [Mark in Name]?: string | undefined }
 
-/** What holds a machine up: the provider has refused its order, or its ports do not answer. */
-export type Obstacle = 'refused' | 'unreached'
+/** What holds a machine up: a refused order, what its boot script reports, or ports that do not answer. */
+export type Obstacle = 'refused' | 'boot' | 'unreached'
 
 export const readMarks = (tags: Tags): Marks =>
   Object.fromEntries(Object.entries(TAGS).flatMap(([name, tag]) => tags[tag] === undefined ? [] : [[name, tags[tag]]]))

@@ -11,7 +11,7 @@ import {
 } from '@hivemind/command/configuration'
 import { POOL } from '@hivemind/contracts'
 import * as z from 'zod'
-import { LEGACY_POOL_FIELDS } from '../compat.ts'
+import { consequencesIn, LEGACY_POOL_FIELDS, type PoolAnswer } from '../compat.ts'
 import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
 
 const ROLE = 'fleet'
@@ -88,9 +88,9 @@ async function dryRunCommand (
   const changed = Object.entries({ ...DEFAULTS, ...fields })
     .filter(([field, value]) => !isSame(value, before[field]) || (isOtherProvider && field in LOCAL_ORDER))
   if (changed.length === 0) return []
-  const { notes } = await ask<{ notes: readonly string[] }>(
+  const answer = await ask<PoolAnswer>(
     session, ROLE, present === undefined ? 'pool-add' : 'pool-change', { name, ...Object.fromEntries(changed) })
-  return notes.filter(note => !note.startsWith('--')) // The plan has the values already.
+  return present === undefined ? answer.notes : consequencesIn(answer) // The plan has the values already.
 }
 
 /** Only an empty, unused pool is pruned: a line that is missing in a file is too little reason to delete machines. */

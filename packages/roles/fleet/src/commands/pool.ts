@@ -220,16 +220,15 @@ async function changePool (
   const { definition } = await context.resources.change({ id: row.id }, present => ({ definition: changeOf(present) }))
   const pool = POOLS.schema.parse(definition)
   const changed = differences(before, pool)
-  const notes = [
-    ...changed.map(
-      field => `${optionOf(field)} was ${valueText(field, before[field])}, and is ${valueText(field, pool[field])}`
-    ),
+  const replaced = changed.map(field =>
+    `${optionOf(field)} was ${valueText(field, before[field])}, and is ${valueText(field, pool[field])}`)
+  const consequences = [
     ...(changed.length === 0
       ? ['the pool has these settings already']
       : effectsOf(pool, changed, machinesOf(name, context))),
     ...unchecked
   ]
-  return { ...describe({ ...pool, name }, context), notes }
+  return { ...describe({ ...pool, name }, context), notes: [...replaced, ...consequences], consequences }
 }
 
 /** Fields whose change is worth asking the provider for its price. */

@@ -2,15 +2,13 @@
 import { createHash, randomBytes } from 'node:crypto'
 import type { Instance, Provider } from '@hivemind/clouds'
 import { isUnreached } from '@hivemind/contracts'
-import { withNewFields } from '../compat.ts'
+import { hasObstacle, REASON_PREFIXES, withNewFields } from '../compat.ts'
 import { type Obstacle, withMarks } from '../marks.ts'
 import { bootMsOf, MACHINES, type MachineDefinition, type MachineRow, type Offer } from '../pool.ts'
 import type { FleetContext } from '../view.ts'
 import { type Delay, PortChecks } from './port-checks.ts'
 import type { ProviderAccess } from './provider-access.ts'
 
-/** The prefix of a machine's `reason` that quotes a report of its boot script. */
-const REPORTED = 'first boot: '
 /** A machine's `reason` is updated at most this often. The first update waits too, because a short delay is normal. */
 const NOTE_MS = 15_000
 /** The interval is longer if only numbers differ, because counts of seconds and attempts change all the time. */
@@ -31,8 +29,8 @@ export async function withChecks<Written> (key: string, write: (checks: Checks) 
 }
 
 /** The reason for giving a machine up, with the last that it has reported. */
-export const withReport = (reason: string, { reason: last }: MachineRow): string =>
-  last.startsWith(REPORTED) ? `${reason}; ${last}` : reason
+export const withReport = (reason: string, machine: MachineRow): string =>
+  hasObstacle(machine, 'boot') ? `${reason}; ${machine.reason}` : reason
 
 export class FirstBoot {
   readonly #now: () => number
@@ -89,12 +87,13 @@ export class FirstBoot {
   async note (machine: MachineRow, delay: Delay | null, context: FleetContext): Promise<void> {
     const { name, state, since, reason: before } = machine
     const report = context.view.bootReports.find(({ machine }) => machine === name)
-    const reason = state === 'joined' ? delay?.reason : state === 'booting' && report && `${REPORTED}${report.text}`
-    if (typeof reason !== 'string' || reason === before) return
+    const reported: Delay | undefined = report && { reason: REASON_PREFIXES.boot + report.text, obstacle: 'boot' }
+    const { reason, obstacle } = (state === 'joined' ? delay : state === 'booting' ? reported : null) ?? {}
+    if (reason === undefined || reason === before) return
     const pauseMs = isAlike(reason, before) ? ALIKE_MS : NOTE_MS
     if (this.#now() < Math.max(since, this.#notedAt.get(name) ?? 0) + pauseMs) return
     this.#notedAt.set(name, this.#now())
-    await amend(machine, { reason, obstacle: delay?.obstacle }, context)
+    await amend(machine, { reason, obstacle }, context)
     context.log('info', `machine ${name} is ${state}: ${reason}`)
   }
 }

@@ -21,7 +21,7 @@ const WAIT_MS = 200
 type RolePort = NeedsOfRoles['ports'][number]
 /** What is written about a machine that was reached. */
 export type Reached = Pick<MachineDefinition, 'publicAddress' | 'publicPorts' | 'unchecked'>
-/** Why a machine that has joined is not ready. */
+/** Why a machine is not ready yet. */
 export interface Delay { readonly reason: string, readonly obstacle?: Obstacle }
 
 export interface Candidate {
