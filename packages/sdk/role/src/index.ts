@@ -15,7 +15,7 @@ export type { NewResource, ResourceChange, Resources } from './context/resources
 export type { ProposeAll, WriteOptions, WriteResult } from './context/writes.ts'
 export {
   type Ask, type AskContext, type AskOptions, type CallableAsk, type Caller, defineAsk, incomplete, notFound,
-  type Receive, requireApp
+  type Receive, requireApp, unmetInput
 } from './definition/asks.ts'
 export type { CommandInput } from './definition/commands.ts'
 export {

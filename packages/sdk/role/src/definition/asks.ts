@@ -81,6 +81,10 @@ export const defineAsk = <Schema extends z.ZodType, Config = unknown, View = unk
 export const notFound = (message: string): HivemindError =>
   new HivemindError({ ...errorOf('HIVE_ROLE_DECLINED', message), exit: EXIT.notFound })
 
+/** What an ask throws when it cannot meet one field of its input, so that a client need not read the message. */
+export const unmetInput = (field: string, message: string): HivemindError =>
+  new HivemindError(errorOf('HIVE_ROLE_DECLINED', message, { issue: { field, text: message.slice(0, 500) } }))
+
 /**
  * What an ask throws when it has begun something that did not come about, so that its command exits with 1. Any other
  * error means that nothing has changed.

@@ -132,3 +132,7 @@ async function * readReplica (context: Context, placed: PlacedReplica, query: Qu
 /** Whether a hypervisor is too old for the ask of a tunnel. It says so only in words. */
 export const lacksTunnelAsk = (error: unknown): boolean =>
   lacksTunnels(error) && (error as Error).message.includes('has no request')
+
+/** Hypervisors and agents of 0.1.4 say only in words that an image is refused for its processor. */
+export const isForOtherProcessor = ({ details: { issue }, message }: HivemindError): boolean =>
+  issue === undefined ? /the image is for |0 images for /.test(message) : issue.field === 'architecture'

@@ -8,6 +8,7 @@ import { crossChecked, isTransient, lastValue, sendCommand, withRetries } from '
 import type { OfferedFiles } from '@hivemind/command/uploads'
 import { architectureName, imageNameOf } from '@hivemind/contracts'
 import type { TokenScope } from '@hivemind/role'
+import { isForOtherProcessor } from '../cluster/compat.ts'
 import { NOT_ORDERED } from '../cluster/requests.ts'
 
 const IMAGE_FAILURES = ['HIVE_ROLE_DECLINED', 'HIVE_ROLE_INCOMPLETE']
@@ -75,7 +76,7 @@ export async function pullImage (
 /** A hypervisor's refusal names neither the service nor its image, so add them. Other errors stay as they are. */
 export function errorOfService (error: unknown, service: string, image: string): unknown {
   if (!(error instanceof HivemindError) || !IMAGE_FAILURES.includes(error.code)) return error
-  const hint = /the image is for |0 images for /.test(error.message)
+  const hint = isForOtherProcessor(error)
     ? 'Use an image for the processor of the nodes, which "hivemind vm nodes" shows. To keep this image, the service ' +
       'needs a node with its processor, and a "platform" that names it.'
     : error.hint

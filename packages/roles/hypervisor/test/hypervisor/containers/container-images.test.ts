@@ -243,7 +243,8 @@ t.test('images say what runs, in both forms', async t => {
     [blob('c')]: { config: { digest: digest('d') }, layers: [{ digest: digest('e') }] }
   }
   t.same(await findImage(async path => files[path] ?? null, 'x64'), { config: blob('d'), layers: [blob('e')] })
-  await t.rejects(findImage(async path => files[path] ?? null, 'riscv64'), { message: /0 images for riscv64/ })
+  await t.rejects(findImage(async path => files[path] ?? null, 'riscv64'),
+    { message: /0 images for riscv64/, details: { issue: { field: 'architecture' } } })
   t.equal(await findImage(async () => null, 'x64'), null)
   t.match(readImageConfig({ config: { Env: null, Entrypoint: ['/e'], StopSignal: 'SIGQUIT' } }), {
     entrypoint: ['/e'], environment: { length: 0 }, stopSignal: 'SIGQUIT'

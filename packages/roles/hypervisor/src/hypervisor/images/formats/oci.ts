@@ -3,6 +3,7 @@
  * or in a registry. Pure. See https://github.com/opencontainers/image-spec
  */
 import { goArchitecture } from '@hivemind/contracts'
+import { unmetInput } from '@hivemind/role'
 import * as z from 'zod'
 
 /** Names of files in an archive or a layout. */
@@ -45,8 +46,9 @@ export function checkPlatform (config: unknown, asked: string | undefined): void
   const [found, wanted] = [platformOf.safeParse(config).data, `linux/${goArchitecture(architecture)}`]
   const platform = `${found?.os || 'linux'}/${found?.architecture || goArchitecture(architecture)}`
   if (platform === wanted) return
-  if (asked !== undefined) throw new Error(`the image is for ${platform.slice(0, 50)}, and not for ${wanted}`)
-  throw new Error(`the image is for ${platform.slice(0, 50)}, and this node is ${wanted}; ` +
+  if (asked !== undefined)
+    throw unmetInput('architecture', `the image is for ${platform.slice(0, 50)}, and not for ${wanted}`)
+  throw unmetInput('architecture', `the image is for ${platform.slice(0, 50)}, and this node is ${wanted}; ` +
     `build it with --platform ${wanted}, or choose another node with --on`)
 }
 
@@ -98,7 +100,7 @@ function forPlatform (manifests: readonly Descriptor[], architecture: string): r
     (platform?.architecture || wanted) === wanted && (platform?.os || 'linux') === 'linux')
   if (fitting.length > 0) return fitting
   const found = manifests.map(({ platform }) => `${platform?.os}/${platform?.architecture}`)
-  throw new Error(`there are 0 images for ${wanted} and Linux; found: ${listOf(found)}`)
+  throw unmetInput('architecture', `there are 0 images for ${wanted} and Linux; found: ${listOf(found)}`)
 }
 
 function chooseByTag<Item> (items: readonly Item[], tag: string, tagsOf: (item: Item) => readonly string[]): Item {
