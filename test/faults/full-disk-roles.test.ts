@@ -5,9 +5,9 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
-import { Image, imagesUnavailable } from './disk-image.ts'
+import { expectOk, isAlive, until } from '../support/fleet.ts'
+import { imagesUnavailable } from './disk-image.ts'
+import { fleetWithSmallDisk } from './small-disk.ts'
 
 const roleWriting = (marker: string): string => `import { rmSync, writeFileSync } from 'node:fs'
 import { defineRole } from '@hivemind/role'
@@ -25,14 +25,7 @@ export const role = defineRole({
 `
 
 t.test('a role moves to a node whose disk is full, and away from it', { skip: imagesUnavailable('ext4') }, async t => {
-  const cleanup = new Cleanup()
-  const image = new Image(cleanup, 'ext4', 400)
-  const fleet = new Fleet({}, name => name === 'b' ? { dataDir: join(image.path, 'b') } : {})
-  t.teardown(async () => {
-    for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-    await fleet.stop()
-    cleanup.run()
-  })
+  const { fleet, image } = fleetWithSmallDisk(t)
   const [a, b] = [await fleet.init('a'), await fleet.join('b', 'a')]
   const [code, marker] = [join(fleet.directory, 'code'), join(fleet.directory, 'marker')]
   mkdirSync(code)

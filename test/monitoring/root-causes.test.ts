@@ -12,10 +12,11 @@ import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { Image, imagesUnavailable } from '../faults/disk-image.ts'
+import { imagesUnavailable } from '../faults/disk-image.ts'
+import { fleetWithSmallDisk } from '../faults/small-disk.ts'
 import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
 import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { expectOk, type Fleet, until } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
 import { freePort } from '../support/ports.ts'
 
@@ -59,14 +60,7 @@ async function expectCauseFirst (t: Test, fleet: Fleet, cause: string, symptom: 
 }
 
 t.test('a full disk comes before the route whose service is on its node', { skip }, async t => {
-  const cleanup = new Cleanup()
-  const image = new Image(cleanup, 'ext4', 400)
-  const fleet = new Fleet({}, name => name === 'b' ? { dataDir: join(image.path, 'b') } : {})
-  t.teardown(async () => {
-    for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-    await fleet.stop()
-    cleanup.run()
-  })
+  const { fleet, image } = fleetWithSmallDisk(t)
   await fleet.init('a')
   await fleet.join('b', 'a')
   const closed = await freePort()
