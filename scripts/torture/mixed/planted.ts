@@ -20,7 +20,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [{
   steps: ['fault power b', 'wait 75']
 }, {
   law: 2, id: 'role-deployer-useless-remedy', bug: 'the remedy of a failed release does not end the problem',
-  file: 'rollout/problems.ts', text: '}, and run: hivemind apply', becomes: '}, and run: hivemind app list',
+  file: 'problem-types.ts', text: "'and run: ', hivemind`apply`", becomes: "'and run: ', hivemind`app list`",
   steps: ['apply broken', 'wait 25', 'settle']
 }, {
   law: 3, id: 'role-deployer-scale-ignored', bug: 'the number of app scale is stored, and not used',
