@@ -6,10 +6,12 @@ import type { Cause } from '@hivemind/api'
 import { hivemind, remedyText, type Step, step } from '@hivemind/base'
 import { roleToEnable } from '@hivemind/catalogue'
 import { type Dependency, dependenciesOf, type Halt } from '@hivemind/catalogue/dependencies'
-import { holdersOf, type Member, type Resource, runsOn } from '@hivemind/control'
+import { type Control, holdersOf, type Member, type Resource, runsOn } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
-import type { Applied } from '../../status/local-node.ts'
 import type { Registration } from '../targets.ts'
+
+/** The parts of the applied state that the graph reads. */
+type Tables = Readonly<Pick<Control, 'resources' | 'kinds' | 'members' | 'roles' | 'grants' | 'secrets' | 'failures'>>
 
 export interface Observations {
   readonly problems: readonly ClusterProblem[]
@@ -46,7 +48,7 @@ export interface Definitions {
   readonly stated: ReadonlyMap<string, ReadonlyArray<Dependency | Halt>>
 }
 
-export function definitionsOf (control: Pick<Applied, 'resources' | 'kinds'>): Definitions {
+export function definitionsOf (control: Pick<Tables, 'resources' | 'kinds'>): Definitions {
   const all = [...control.resources.values()]
   const resources = new Map(all.map(one => [objectOf(one), one]))
   const stated =
@@ -82,7 +84,7 @@ interface GraphOptions {
 }
 
 export class DependencyGraph {
-  readonly #control: Applied
+  readonly #control: Tables
   readonly #seen: Observations
   readonly #resources: ReadonlyMap<string, Resource>
   readonly #members: ReadonlyMap<string, Member>
@@ -93,7 +95,7 @@ export class DependencyGraph {
   /** What the users of each role depend on. Nearly every walk needs it, and it takes a pass over all members. */
   readonly #ofUsedRoles = new Map<string, readonly string[]>()
 
-  constructor (control: Applied, seen: Observations, options: GraphOptions = {}) {
+  constructor (control: Tables, seen: Observations, options: GraphOptions = {}) {
     const { isVisible = () => true, definitions = definitionsOf(control) } = options
     this.#control = control
     this.#seen = seen
