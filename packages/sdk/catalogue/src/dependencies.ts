@@ -27,11 +27,16 @@ interface Row {
   readonly tags: Readonly<Record<string, string>>
 }
 type Find = (object: string) => Row | undefined
-type Rule = (row: Row, find: Find) => ReadonlyArray<Dependency | Halt>
+type Owners = ReadonlyMap<string, ReadonlyArray<{ readonly name: string }>>
+type Rule = (row: Row, find: Find, ownersByApp: Map<string, Owners>) => ReadonlyArray<Dependency | Halt>
 
 /** The values at a path such as `volumes.name`, through lists. The log checks only the outline of some kinds. */
-const valuesAt = (value: unknown, path: string): readonly unknown[] =>
-  path.split('.').reduce<unknown[]>((found, name) => found.flatMap(one => Object(one)[name] ?? []), [value])
+function valuesAt (value: unknown, path: string): readonly unknown[] {
+  const dot = path.indexOf('.')
+  const field: unknown = Object(value)[dot < 0 ? path : path.slice(0, dot)] ?? []
+  const found = Array.isArray(field) ? field : [field]
+  return dot < 0 ? found : found.flatMap(one => valuesAt(one, path.slice(dot + 1)))
+}
 
 const textsAt = (value: unknown, path: string): readonly string[] =>
   valuesAt(value, path).filter(one => typeof one !== 'object' && one !== '').map(String)
@@ -79,7 +84,12 @@ const matchesOf = (spec: unknown): readonly string[] => [
   ...valuesAt(spec, 'ports').map(port => `${textAt(port, 'protocol') || 'tcp'}:${textAt(port, 'published')}/`)
 ]
 
-const route: Rule = ({ name, definition, tags }, find) => {
+/** The services of an application, by the host and path or the port that they serve. */
+const ownersOf = (app: string, find: Find): Owners => Map.groupBy(
+  servicesOf(app, find).flatMap(({ name, spec }) => [...new Set(matchesOf(spec))].map(match => ({ name, match }))),
+  ({ match }) => match)
+
+const route: Rule = ({ name, definition, tags }, find, ownersByApp) => {
   const object = `route/${name}`
   const services = textsAt(definition, 'to').flatMap(target => /^service:([a-z0-9-]+)/.exec(target)?.[1] ?? [])
   const hasHttps = textAt(definition, 'https') !== 'off'
@@ -89,7 +99,8 @@ const route: Rule = ({ name, definition, tags }, find) => {
     ...links(object, 'shared', 'secret/', textsAt(definition, 'auth')),
     ...links(object, 'shared', 'certificate/', hasHttps ? textsAt(definition, 'host') : []),
     ...textsAt(tags, 'hivemind-app').flatMap(app => {
-      const owners = servicesOf(app, find).filter(({ spec }) => matchesOf(spec).includes(matchOf(definition)))
+      if (!ownersByApp.has(app)) ownersByApp.set(app, ownersOf(app, find))
+      const owners = ownersByApp.get(app)?.get(matchOf(definition)) ?? []
       return [
         ...links(`app/${app}`, 'related', '', [object]),
         ...services.flatMap(service => links(`service/${service}`, 'part', `app/${app}/`, owners.map(one => one.name)))
@@ -155,6 +166,11 @@ const RULES: ReadonlyMap<string, Rule> = new Map([
   ['accounts user', user], ['fleet pool', pool], ['fleet machine', machine], ['floating-ip address', address]
 ])
 
-/** The dependencies and halts that follow from one resource. @param role - the role that has defined its kind */
-export const dependenciesOf = (role: string, row: Row & { readonly kind: string }, find: Find): ReturnType<Rule> =>
-  RULES.get(`${role} ${row.kind}`)?.(row, find) ?? []
+/** The dependencies and halts that follow from resources. @param roleOf - gives the role that has defined a kind */
+export function dependenciesOf (
+  rows: ReadonlyArray<Row & { readonly kind: string }>, roleOf: (kind: string) => string, find: Find
+): ReturnType<Rule> {
+  // Without this, each route would read all routes of its application.
+  const ownersByApp = new Map<string, Owners>()
+  return rows.flatMap(row => RULES.get(`${roleOf(row.kind)} ${row.kind}`)?.(row, find, ownersByApp) ?? [])
+}

@@ -51,8 +51,7 @@ export interface Definitions {
 export function definitionsOf (control: Pick<Tables, 'resources' | 'kinds'>): Definitions {
   const all = [...control.resources.values()]
   const resources = new Map(all.map(one => [objectOf(one), one]))
-  const stated =
-    all.flatMap(one => dependenciesOf(control.kinds.get(one.kind)?.role ?? '', one, object => resources.get(object)))
+  const stated = dependenciesOf(all, kind => control.kinds.get(kind)?.role ?? '', object => resources.get(object))
   return { resources, stated: Map.groupBy(stated, ({ object }) => object) }
 }
 
@@ -92,8 +91,8 @@ export class DependencyGraph {
   readonly #defined: Definitions['stated']
   readonly #observed: ReadonlyMap<string, readonly Dependency[]>
   readonly #isVisible: (object: string) => boolean
-  /** What the users of each role depend on. Nearly every walk needs it, and it takes a pass over all members. */
-  readonly #ofUsedRoles = new Map<string, readonly string[]>()
+  /** Many walks pass through the same objects, so what they find there is kept. */
+  readonly #passed = new Map<string, { dependencies: readonly Dependency[], faults: readonly Fault[] }>()
 
   constructor (control: Tables, seen: Observations, options: GraphOptions = {}) {
     const { isVisible = () => true, definitions = definitionsOf(control) } = options
@@ -124,9 +123,23 @@ export class DependencyGraph {
 
   /** @param isAsked - whether the question is about this object itself */
   dependencies (object: string, isAsked: boolean): readonly Dependency[] {
+    return isAsked ? this.#dependencies(object, true) : this.#pass(object).dependencies
+  }
+
+  faults (object: string, isAsked: boolean): readonly Fault[] {
+    return isAsked ? this.#faults(object, true) : this.#pass(object).faults
+  }
+
+  #pass (object: string) {
+    const found = this.#passed.get(object) ??
+      { dependencies: this.#dependencies(object, false), faults: this.#faults(object, false) }
+    this.#passed.set(object, found)
+    return found
+  }
+
+  #dependencies (object: string, isAsked: boolean): readonly Dependency[] {
     const { kind, name } = partsOf(object)
-    const implied =
-      kind !== 'role' ? this.#ofResource(object) : isAsked ? this.#ofRole(name, true) : this.#ofUsedRole(name)
+    const implied = kind === 'role' ? this.#ofRole(name, isAsked) : this.#ofResource(object)
     return [
       ...(this.#defined.get(object) ?? []).filter(one => 'on' in one),
       ...this.#observed.get(object) ?? [],
@@ -137,7 +150,7 @@ export class DependencyGraph {
   }
 
   /** A muted problem has its real severity, since it breaks as much as before. */
-  faults (object: string, isAsked: boolean): readonly Fault[] {
+  #faults (object: string, isAsked: boolean): readonly Fault[] {
     const problems = (this.#problems.get(object) ?? [])
       .map(problem => ({ ...problem, severity: problem.muted?.severity ?? problem.severity }))
       .filter(({ severity, impact }) => isAsked || severity !== 'info' || impact === 'outage')
@@ -159,12 +172,6 @@ export class DependencyGraph {
       ...node === undefined ? [] : [`node/${node.name}`],
       ...roles.has(role) ? [`role/${role}`] : []
     ]
-  }
-
-  #ofUsedRole (name: string): readonly string[] {
-    const objects = this.#ofUsedRoles.get(name) ?? this.#ofRole(name, false)
-    this.#ofUsedRoles.set(name, objects)
-    return objects
   }
 
   /**
