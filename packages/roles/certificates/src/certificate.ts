@@ -50,7 +50,10 @@ export const REFUSALS_MAX = 3
 export const refusalsOf = ({ failures, tags }: Pick<Certificate, 'failures' | 'tags'>): number =>
   Math.min(failures, Number(tags['refusals']) || 0)
 
-/** The problem of a wildcard while nobody can tell whether it can be ordered. */
+/**
+ * The problem of a wildcard while nobody can tell whether it can be ordered. It is a stored format and must not change,
+ * because it is written while the manifest of release 0.1.1 accepts no field for a code.
+ */
 export const ZONES_UNKNOWN = 'the zones of the role dns are not known: it has not started yet, or the cluster was ' +
   'upgraded and needs: hivemind upgrade finish'
 

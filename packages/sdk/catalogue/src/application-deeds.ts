@@ -2,6 +2,7 @@
  * Puts a write of an application into words, for `hivemind why`. The fields of that resource are the deployer's
  * bookkeeping, so a list of the changed ones would tell its developer nothing. Pure.
  */
+import { RELEASE_REASONS } from '@hivemind/base'
 
 /** As far as it is read here. The log checks only the types of the top-level fields. */
 interface Definition {
@@ -35,10 +36,10 @@ const PURPOSES: ReadonlyMap<string, string> = new Map([
 /** @param app - how to name the application */
 export function applicationDeed (app: string, { before, after, reason }: Write): Deed {
   const release = `release ${after.wanted} of ${app}`
-  const purpose = PURPOSES.get(/^release \d+ \((\w+)\)$/.exec(reason)?.[1] ?? '')
+  const purpose = PURPOSES.get(RELEASE_REASONS.order.pattern.exec(reason)?.[1] ?? '')
   if (purpose !== undefined) return { action: `ordered ${release}${purpose}`, reason: '' }
   if (before !== undefined && before.wanted !== after.wanted) return { action: `ordered ${release}`, reason }
-  const [, phase = '', detail = ''] = /^release \d+: (\w+)(?:: (.*))?$/s.exec(reason) ?? []
+  const [, phase = '', detail = ''] = RELEASE_REASONS.phase.pattern.exec(reason) ?? []
   if (STEPS.has(phase)) return { action: `${STEPS.get(phase)} ${release}`, reason: detail }
   return { action: `${before === undefined ? 'changed' : orderBetween(before, after)} ${app}`, reason }
 }

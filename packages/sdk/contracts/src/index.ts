@@ -3,7 +3,7 @@
  * the wire, so they keep their form. Pure.
  */
 export {
-  claimantOfAsk, closedTagIn, isTokenActor, SharedLimit, STORED_SHARE, type Stock, stockRefusal
+  claimantOfAsk, closedTagIn, isTokenActor, RELEASE_REASONS, SharedLimit, STORED_SHARE, type Stock, stockRefusal
 } from '@hivemind/base'
 export * from './address-range.ts'
 export * from './applications/application.ts'

@@ -12,7 +12,7 @@ export {
 export { logTime, mergeByTime } from './log-order.ts'
 export { formatMoment, parseMoment } from './moment.ts'
 export {
-  likelyCause, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe
+  likelyCause, PROBE_OUTCOME, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe
 } from './probe.ts'
 export {
   bootId, childrenOf, commandLineOf, environmentOf, hasOthersInGroup, identityOf, isAlive, isBeforeExec, isStopped,

@@ -12,6 +12,13 @@ type TcpProbe = { readonly type: 'tcp', readonly host: string, readonly port: nu
 type ScriptProbe = { readonly type: 'script', readonly argv: readonly string[] }
 export type Probe = HttpProbe | TcpProbe | ScriptProbe
 
+/**
+ * The beginning of a probe's reason, before any output of what was probed. Nodes of all releases publish their reasons
+ * to each other, so these words are a format and must not change.
+ */
+export const PROBE_OUTCOME =
+  /^(?:HTTP \d{3}|it exited with \d+|it was ended by SIG\w+|no answer in \d+ ms|connect E\w+)\b/
+
 export interface ProbeOptions {
   readonly timeoutMs: number
   readonly signal?: AbortSignal

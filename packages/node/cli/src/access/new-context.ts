@@ -68,6 +68,6 @@ export async function reachAgent (
     if (!isUnreachable(error)) throw error
     const message = proxyError === undefined ? error.message : `${error.message}; ${proxyError.message}`
     const hint = `Check that the agent runs on ${host}, and that its port ${port} can be reached from here.`
-    throw new HivemindError({ ...error.details, message, hint }, { cause: error })
+    throw new HivemindError({ ...error.details, message, hint }, { cause: proxyError ?? error })
   })
 }

@@ -7,6 +7,13 @@ const PROXY_HINT = 'Check the proxy in HIVEMIND_PROXY or HTTPS_PROXY: its addres
   'which is usually http://. It must allow CONNECT to the port of the agent, and the agent must run. For a direct ' +
   'connection, add the host to NO_PROXY.'
 
+/** Whether a connection through a proxy has failed. A timeout after the request was sent is the agent's fault. */
+function mayBeProxyFault ({ code, cause }: HivemindError): boolean {
+  if (cause instanceof HivemindError) return mayBeProxyFault(cause)
+  const { proxied, sent } = (cause ?? {}) as { readonly proxied?: boolean, readonly sent?: boolean }
+  return proxied === true && (code !== 'HIVE_TIMEOUT' || sent === false)
+}
+
 /** Replace HIVE_AGENT_UNREACHABLE when the agent is on standby, waits for its address, was removed, or is remote. */
 export async function explainUnreachable (error: unknown, location: AgentLocation): Promise<unknown> {
   if (!(error instanceof HivemindError)) return error
@@ -15,7 +22,7 @@ export async function explainUnreachable (error: unknown, location: AgentLocatio
   // that the agent reports.
   const isSilent = error.code === 'HIVE_TIMEOUT' && error.details.changed === 'no' && error.cause !== undefined
   // The location does not tell the way, because "context add" calls another agent.
-  if ((isUnreachable || isSilent) && error.message.includes(' through the proxy '))
+  if ((isUnreachable || isSilent) && mayBeProxyFault(error))
     return new HivemindError({ ...error.details, hint: PROXY_HINT }, { cause: error })
   if (location.context !== undefined && (isUnreachable || isSilent)) {
     const hint = `The agent of the context ${location.context.name} is on another machine. Check that it runs there, ` +

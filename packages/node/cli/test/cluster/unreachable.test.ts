@@ -21,6 +21,16 @@ t.test('the hint after a timeout names the context, unless a write may have arri
   t.notMatch(await hintFor('no'), /context/)
 })
 
+t.test('the hint names the proxy by the way of the connection, whatever the message says', async t => {
+  const hintFor = async (message: string, cause: object): Promise<string> => {
+    const error = new HivemindError(errorFactory(sharedErrors)('HIVE_TIMEOUT', message, { changed: 'no' }), { cause })
+    return (await explainUnreachable(error, { context: { name: 'shop' } } as AgentLocation) as HivemindError).hint
+  }
+  t.match(await hintFor('no response', { proxied: true, sent: false }), /Check the proxy/)
+  t.match(await hintFor('no response', { proxied: true, sent: true }), /context shop/)
+  t.match(await hintFor('not through the proxy at all', { proxied: false, sent: false }), /context shop/)
+})
+
 t.test('a node that was removed is told to join again, and not to start its agent', async t => {
   const details = errorOf('HIVE_AGENT_UNREACHABLE', 'no agent answers')
   const last = { ...details, code: 'HIVE_MEMBER_CUT', message: 'd was removed' }

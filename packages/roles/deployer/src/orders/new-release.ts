@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import {
-  exposuresOf, type Plan, type ProjectIdentity, type Safeguards, type ServiceChange, type ShadowOrder
+  exposuresOf, type Plan, type ProjectIdentity, RELEASE_REASONS, type Safeguards, type ServiceChange, type ShadowOrder
 } from '@hivemind/contracts'
 import type { RoleFact } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
@@ -299,7 +299,7 @@ async function writeRelease (
   await inBatches([...secrets], async ([name, text]) => await context.writeSecret(name, text))
   const cause = await context.propose(created(RELEASE.name, releaseName(release), release))
   await stored.write(release.number, context)
-  const grounds = { cause, reason: `release ${release.number} (${release.origin})` }
+  const grounds = { cause, reason: RELEASE_REASONS.order.write(release.number, release.origin) }
   const tags = scopeTags(context.caller.scope)
   if (application === undefined)
     await context.resources.create(APP.name, release.app, { definition: revise(undefined), tags }, grounds)

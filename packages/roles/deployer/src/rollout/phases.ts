@@ -9,6 +9,7 @@
  * the three phases of a shadow, which come before `starting`.
  */
 
+import { RELEASE_REASONS } from '@hivemind/contracts'
 import { type App, type Failure, isShadowPhase, type RolloutRecord, shortReason } from '../kinds.ts'
 import type { Application } from '../state/applications.ts'
 import { groupName, ingressesOf } from '../state/names.ts'
@@ -58,7 +59,7 @@ export function planTransition (
   const scheduledSince = serving === app.serving ? app.scheduledSince : scheduledSinceAfter(app, fallback, target, now)
   const definition = { ...kept, serving, scale, rollout: record, ...scheduledSince && { scheduledSince } }
   const detail = (state.failure ?? state.shadow)?.reason
-  const reason = `release ${app.wanted}: ${record.phase}${detail === undefined ? '' : `: ${detail}`}`
+  const reason = RELEASE_REASONS.phase.write(app.wanted, record.phase, detail)
   return {
     operation: change(row, { definition }, reason, state.failure === undefined ? undefined : null),
     changesTarget: isNew || next.phase === 'returning'

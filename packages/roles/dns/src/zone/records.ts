@@ -7,6 +7,7 @@
  */
 import { isIPv4 } from 'node:net'
 import { type PublishedService, rankOf, serviceAddresses } from '@hivemind/role'
+import { PROBE_OUTCOME } from '@hivemind/system'
 import type { Config } from '../config.ts'
 import type { Host, StaticRecord } from '../view.ts'
 import { parseType, TYPE } from '../wire/constants.ts'
@@ -145,10 +146,8 @@ function reasonOf (
 }
 
 /** The output of a check may have secrets, and anybody may read the records: `service list` shows it. */
-const PUBLIC_REASON = /^(?:HTTP \d{3}|it exited with \d+|it was ended by SIG\w+|no answer in \d+ ms|connect E\w+)\b/
-
 function publicReason ({ reason }: PublishedService): string {
-  const [found] = PUBLIC_REASON.exec(reason) ?? []
+  const [found] = PROBE_OUTCOME.exec(reason) ?? []
   return found === undefined ? '' : `: ${found}`
 }
 

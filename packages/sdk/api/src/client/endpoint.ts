@@ -10,6 +10,7 @@ type Tunneled = (error: Error | null, socket: TLSSocket) => void
 export interface Endpoint {
   /** The address as error messages show it. */
   readonly name: string
+  readonly proxied?: boolean
   /** A reverse proxy may choose the agent by this value of `Host`. */
   readonly hostHeader: string
   readonly options: RequestOptions & ConnectionOptions
@@ -53,6 +54,7 @@ function httpsEndpoint (host: string, port: number, certificate: string | undefi
   const options = { ...tlsTo(host, port), ...certificate === undefined ? {} : pinnedTo(certificate) }
   return {
     name: `https://${host}:${port}${viaText(proxy)}`,
+    proxied: proxy !== undefined,
     hostHeader: withPort(host, port).replace(/:443$/, ''),
     options,
     request: https.request,

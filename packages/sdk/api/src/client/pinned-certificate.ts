@@ -3,6 +3,7 @@ import type { TLSSocket } from 'node:tls'
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 import { askingFor, connectTls, pinFor, tlsTo, viaText } from './endpoint.ts'
+import { ConnectionFailed } from './response-errors.ts'
 
 const TIMEOUT_MS = 10_000
 
@@ -15,7 +16,8 @@ const TIMEOUT_MS = 10_000
 export async function pinnedCertificate (host: string, port: number, pin: string, proxy?: string): Promise<string> {
   const socket = await handshake(host, port, pin, proxy).catch((cause: Error) => {
     const message = `${host}:${port}${viaText(proxy)}: ${cause.message}`
-    throw new HivemindError(errorOf('HIVE_AGENT_UNREACHABLE', message), { cause })
+    const fault = new ConnectionFailed(message, false, false, cause, proxy !== undefined)
+    throw new HivemindError(errorOf('HIVE_AGENT_UNREACHABLE', message), { cause: fault })
   })
   const certificate = socket.getPeerX509Certificate()
   const found = certificate === undefined ? '' : pinFor(certificate)

@@ -12,11 +12,14 @@ export class ConnectionFailed extends Error {
   readonly denied: boolean
   /** Whether the certificate of the agent is not the expected one. */
   readonly untrusted: boolean
+  /** Whether the connection led through a proxy. The command line chooses its hint by this. */
+  readonly proxied: boolean
 
-  constructor (message: string, sent: boolean, reused: boolean, cause: unknown) {
+  constructor (message: string, sent: boolean, reused: boolean, cause: unknown, proxied = false) {
     super(message, { cause })
     this.sent = sent
     this.reused = reused
+    this.proxied = proxied
     this.denied = !sent && (codeOf(cause) === 'EACCES' || codeOf(cause) === 'EPERM')
     this.untrusted = !sent && /CERT|VERIFY|ISSUER/.test(String(codeOf(cause)))
   }

@@ -50,7 +50,7 @@ export class Transport {
       ...(body && { 'content-type': 'application/json', 'content-length': String(body.length) })
     }
     const { method, path } = outgoing
-    const { name, options, connected, request: send } = this.#endpoint
+    const { name, options, connected, proxied, request: send } = this.#endpoint
     const request = send({ ...options, agent: this.#agent, method, path, headers, signal })
     let sent = false
     request.once('socket', socket => {
@@ -58,7 +58,7 @@ export class Transport {
       else sent = true
     })
     const fail = (cause: Error): void =>
-      reject(new ConnectionFailed(`${name}: ${cause.message}`, sent, request.reusedSocket, cause))
+      reject(new ConnectionFailed(`${name}: ${cause.message}`, sent, request.reusedSocket, cause, proxied))
     request.on('error', fail)
     // A request that waits for the tunnel of a proxy has no socket yet, and would report the signal only with one.
     const abandon = (): void => { if (!request.socket) fail(new Error('no connection was made')) }
@@ -106,7 +106,8 @@ export class Transport {
         chunks.push(chunk)
       }
     } catch (cause) {
-      throw new ConnectionFailed(`${this.#endpoint.name}: the response is incomplete`, true, false, cause)
+      const { name, proxied } = this.#endpoint
+      throw new ConnectionFailed(`${name}: the response is incomplete`, true, false, cause, proxied)
     }
     if (bytes > API_LIMITS.answerBytesMax) {
       throw malformed(`more than ${API_LIMITS.answerBytesMax} bytes`)

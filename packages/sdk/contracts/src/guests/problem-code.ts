@@ -2,6 +2,6 @@
 import * as z from 'zod'
 
 /** `restoring` is progress, and no failure. Absent without a problem, and up to release 0.1.4. */
-export const problemCode =
-  z.enum(['restoring', 'damaged-backup', 'full-disk', 'full-shared-disk', 'other']).optional().catch('other')
+export const problemCode = z.enum(['restoring', 'damaged-backup', 'full-disk', 'full-shared-disk', 'no-disks', 'other'])
+  .optional().catch('other')
 export type ProblemCode = NonNullable<z.output<typeof problemCode>>

@@ -97,6 +97,7 @@ export class RoleProcess {
   #revokedFor: ReleaseReason | null = null
   #leaseMs = Infinity
   #hasLapsed = false
+  #isDismissed = false
 
   constructor (options: RoleProcessOptions) {
     this.#options = options
@@ -205,6 +206,15 @@ export class RoleProcess {
     this.#killReason ??= reason
     this.#child.kill('SIGKILL')
   }
+
+  /** Kill it although nothing is wrong with it. */
+  dismiss (): void {
+    this.#isDismissed ||= this.#killReason === null
+    this.kill('it is no longer needed')
+  }
+
+  /** Whether it was dismissed before anything else killed it. */
+  get isDismissed (): boolean { return this.#isDismissed }
 
   /** Resident memory in bytes; 0 when the process is gone. */
   rssBytes (): number {

@@ -26,7 +26,6 @@ import { RoleRestarts } from './role-restarts.ts'
 import { RoleSleep } from './role-sleep.ts'
 import { LastGoodSettings, RememberedLimits } from './saved-settings.ts'
 
-const NOT_NEEDED = 'it is no longer needed'
 const OFFER_MS = 5_000
 /** `update` is called more often than this, unless the agent itself is paused. */
 const UPDATE_MS = 1_000
@@ -262,11 +261,11 @@ export class RoleSupervisor {
     if (isWaking && (!this.#mayRun() || this.#sleep.isStuck)) this.#abandonSleep()
     switch (this.#phase) {
       case 'off': return this.#mayRun() && this.#refused === '' ? this.#start() : undefined
-      case 'starting': return isUnwanted ? this.#process?.kill(NOT_NEEDED) : undefined
+      case 'starting': return isUnwanted ? this.#process?.dismiss() : undefined
       case 'idle':
         // A role that was released as `degraded` expects to resume. Once it is removed, it must clean up for good.
         if (this.#process?.revokedFor === 'degraded' && this.#stopReason === 'removed') return this.#revoke('removed')
-        if (isUnwanted) return this.#process?.kill(NOT_NEEDED)
+        if (isUnwanted) return this.#process?.dismiss()
         return this.#mayWork() ? this.#sendUpdates() : undefined
       case 'working':
         if (this.#stopReason !== null) return this.#revoke(this.#stopReason)
@@ -283,7 +282,7 @@ export class RoleSupervisor {
     if (!this.#sleep.isQuiet || !this.#progress.ready || this.#progress.problem + this.settings.problem !== '') return
     void this.#sleep.offer(async () => await this.#call(OFFER_SLEEP, null, true, OFFER_MS), () => {
       this.#phase = 'asleep'
-      this.#process?.kill(NOT_NEEDED)
+      this.#process?.dismiss()
     })
   }
 
@@ -428,7 +427,7 @@ export class RoleSupervisor {
 
   #handleExit (reason: string): void {
     const { role } = this.#desired
-    const { hasLapsed = false, lastLines = [] } = this.#process ?? {}
+    const { hasLapsed = false, isDismissed = false, lastLines = [] } = this.#process ?? {}
     ;[this.#process, this.#lastLines] = [null, lastLines]
     this.#actions.interruptAll(reason)
     this.#calls.failAll(reason)
@@ -441,9 +440,9 @@ export class RoleSupervisor {
     this.#progress.ready = false
     this.#sleep.end()
     const isCrash = this.#mayRun() && !hasLapsed && this.#revision === role.revision
-    if (reason !== NOT_NEEDED || isCrash) this.#restarts.exited(reason, isCrash, this.#watch.stalledMs)
+    if (!isDismissed || isCrash) this.#restarts.exited(reason, isCrash, this.#watch.stalledMs)
     if (isCrash) return this.#refused === '' ? this.#warn(this.#restarts.schedule()) : undefined
-    if (reason !== NOT_NEEDED) this.#warn(`role process exited: ${reason}`)
+    if (!isDismissed) this.#warn(`role process exited: ${reason}`)
     this.#reconcile()
   }
 }

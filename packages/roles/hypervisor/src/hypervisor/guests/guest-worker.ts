@@ -205,8 +205,9 @@ export class GuestWorker {
   #publish (place: GuestPlace, local: LocalGuest, context: StepContext, state: GuestFact['state']): void {
     const { vm } = place
     const isSettled = this.#failures === 0 && (state === 'running' || state === 'stopped')
-    if (vm.parent === context.self && state === 'stopped' && lacksDisks(vm, local)) this.#report.fail(NO_DISKS)
-    else if (isSettled || this.#report.problem === NO_DISKS) this.#report.clearProblem()
+    if (vm.parent === context.self && state === 'stopped' && lacksDisks(vm, local))
+      this.#report.fail(NO_DISKS, 'no-disks')
+    else if (isSettled || this.#report.code === 'no-disks') this.#report.clearProblem()
     const { ports = {}, definition = {}, copiedAt, unreadable } = this.#actions.file.present ?? {}
     const move = this.#actions.mover.complete(moveFactOf(vm, local, context, ports), place, local.run)
     this.#report.publishMove(move === null ? null : { ...move, lineage: this.keeper.marks.lineage })

@@ -11,7 +11,10 @@ import {
 } from './batch.ts'
 import { type Selection, selectProcesses } from './selection.ts'
 
-/** `stop --all` begins the reason of its log entries with this text, so that `start --all` finds those processes. */
+/**
+ * `stop --all` begins the reason of its log entries with this text, so that `start --all` finds those processes. It is
+ * a stored format and must not change.
+ */
 const STOP_ALL = 'process stop --all'
 
 export async function stopAll (
