@@ -327,6 +327,7 @@ t.test('an application shows its standby, and what promoting it would lose', t =
   await show(page, 'applications/shop/data')
   await page.getByRole('table', { name: '1 volume' }).getByText(/^c, \d+ s old$/).waitFor()
   await fleet.kill('b')
-  await text(page, /lose what was written after .*: hivemind volume promote shop_data$/).waitFor()
+  await text(page, /lose what was written after .*: hivemind volume promote shop_data/)
+    .getByRole('button', { name: 'Copy hivemind volume promote shop_data', exact: true }).waitFor()
   await text(page, /^c, .* old, behind$/).waitFor()
 }))

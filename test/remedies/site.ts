@@ -81,7 +81,7 @@ export class Site {
   /** Type a command, and confirm it if it asks. `$PWD` is expanded, and so is `$a` to the address of that node. */
   async type (line: string, on = 'a', input = '/dev/null'): Promise<Ran> {
     const { fleet, network } = this.hosts
-    const expanded = line.replaceAll('$PWD', fleet.directory).replaceAll('$a', network.address('a'))
+    const expanded = line.replaceAll('$PWD', fleet.directory).replaceAll(/'\$a'|\$a/g, network.address('a'))
     const words: readonly string[] = expanded.match(WORD) ?? []
     const env = { PATH: process.env['PATH'] ?? '', HOME: fleet.directory, HIVEMIND_DATA_DIR: fleet.agent(on).dataDir }
     const result = await ran([...words, '--timeout', '2m'], { env, stdin: readFileSync(input, 'utf8') })
