@@ -76,7 +76,7 @@ export type Incident = readonly [cause: Notice, ...effects: Notice[]]
 
 /**
  * Group the due notices under their deepest unsent cause. That cause goes with them even if it is not due yet, because
- * a symptom is often found first.
+ * a symptom is often found first. So do its effects on its own object, which would only repeat it later.
  *
  * @param changes - all that are unsent, including the due ones
  */
@@ -90,7 +90,11 @@ export function incidentsOf (
     for (const key of chain) chain.add(causes.get(key) ?? key)
     return [...chain].flatMap(key => waiting.get(key) ?? []).at(-1) ?? notice
   }
-  return [...Map.groupBy(due, headOf)].map(([head, all]) => [head, ...all.filter(one => one !== head)])
+  const followers = Map.groupBy(changes, headOf)
+  return [...Map.groupBy(due, headOf)].map(([head, all]) => {
+    const ofObject = followers.get(head)?.filter(({ problem }) => problem.object === head.problem.object) ?? []
+    return [head, ...new Set([...all, ...ofObject].filter(one => one !== head))]
+  })
 }
 
 export interface Message {
@@ -109,16 +113,34 @@ const CRITICAL_EFFECTS_MAX = 3
 
 export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 24)
 
-function textOf ([{ state, problem }, ...effects]: Incident): string {
+const listOf = (items: readonly string[]): string => items.slice(0, EFFECTS_MAX).join(', ') +
+  (items.length > EFFECTS_MAX ? `, and ${items.length - EFFECTS_MAX} more` : '')
+
+/** Equal for new problems that differ only in the name of their object, as those of a service's replicas do. */
+function likenessOf ({ state, problem }: Notice): string {
+  if (state === 'ended') return keyOf(problem)
+  const { role, type, object, severity, cause, remedy, nodes, causedBy } = problem
+  const name = object.slice(object.indexOf('/') + 1)
+  return JSON.stringify([role, type, severity, cause.replace(name, ''), remedy, nodes, causedBy])
+}
+
+/** Incidents that are told as one. */
+type Alike = readonly [Incident, ...Incident[]]
+
+const groupAlike = (incidents: readonly Incident[]): readonly Alike[] =>
+  [...Map.groupBy(incidents, ([head]) => likenessOf(head)).values()]
+    .flatMap(([first, ...others]) => first === undefined ? [] : [[first, ...others] as const])
+
+function textOf ([[{ state, problem }], ...others]: Alike, effects: readonly Notice[]): string {
   if (state === 'ended') return `resolved: ${problem.object}: ${problem.cause}`
   const { severity, object, cause, remedy, nodes, causedBy } = problem
-  const named = effects.slice(0, EFFECTS_MAX).map(({ problem: one }) => `${one.object} (${one.severity}, ${one.type})`)
-  const more = effects.length > EFFECTS_MAX ? `, and ${effects.length - EFFECTS_MAX} more` : ''
+  const named = effects.map(({ problem: one }) => `${one.object} (${one.severity}, ${one.type})`)
   return [
     `${severity}: ${object}: ${cause}${nodes.length === 0 ? '' : ` (on ${nodes.join(', ')})`}`,
+    ...others.length === 0 ? [] : [`The same holds for ${listOf(others.map(([head]) => head.problem.object))}.`],
     ...causedBy === undefined ? [] : [`This follows from ${causedBy.object} (${causedBy.type}).`],
     remedy,
-    ...effects.length === 0 ? [] : [`It affects ${named.join(', ')}${more}.`]
+    ...effects.length === 0 ? [] : [`It affects ${listOf(named)}.`]
   ].join('\n  ')
 }
 
@@ -128,10 +150,14 @@ const isCritical = ({ state, problem }: Notice): boolean => state === 'began' &&
  * Critical effects with a remedy of their own are told in full, as far as there is room. Their cause may be inferred
  * wrongly, and users cannot always wait for its repair.
  */
-function textsOf ([head, ...effects]: Incident, room: number): readonly string[] {
+function textsOf (alike: Alike, room: number): readonly string[] {
+  const [[head]] = alike
+  const effects = alike.flatMap(incident => incident.slice(1))
   const remedyOf = ({ problem }: Notice): string => 'remedy' in problem ? problem.remedy : ''
-  const told = effects.filter(one => isCritical(one) && remedyOf(one) !== remedyOf(head)).slice(0, room)
-  return [textOf([head, ...effects.filter(one => !told.includes(one))]), ...told.map(one => textOf([one]))]
+  const urgent = effects.filter(one => isCritical(one) && remedyOf(one) !== remedyOf(head))
+  const groups = groupAlike(urgent.map(one => [one])).slice(0, room)
+  const told = new Set(groups.flat(2))
+  return [textOf(alike, effects.filter(one => !told.has(one))), ...groups.map(group => textOf(group, []))]
 }
 
 export function messageOf (cluster: Cluster, incidents: readonly Incident[]): Message {
@@ -151,14 +177,15 @@ export function messageOf (cluster: Cluster, incidents: readonly Incident[]): Me
       since: new Date(since).toISOString()
     }
   })
-  const shown = incidents.slice(0, TEXTS_MAX)
+  const groups = groupAlike(incidents)
+  const shown = groups.slice(0, TEXTS_MAX)
   const room = Math.min(CRITICAL_EFFECTS_MAX, Math.floor(TEXTS_MAX / shown.length) - 1)
-  const texts = shown.flatMap(incident => textsOf(incident, room))
+  const texts = shown.flatMap(alike => textsOf(alike, room))
   // A mild cause heads the message, and must not make it look harmless.
   const alarm = incidents.flat().findIndex(isCritical) > 0 ? ' (critical)' : ''
   const [headline = ''] = (texts[0] ?? '').split('\n')
   const subject = `${cluster.name}: ${rows.length > 1 ? `${rows.length} notices${alarm}, first ` : ''}${headline}`
-  const untold = incidents.slice(TEXTS_MAX).flat().length
+  const untold = groups.slice(TEXTS_MAX).flat(2).length
   const more = untold > 0 ? [`and ${untold} more: hivemind problems`] : []
   return {
     id: digestOf(rows.map(({ id }) => id).join()), cluster: cluster.name, subject, notices: rows,

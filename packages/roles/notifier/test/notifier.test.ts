@@ -92,6 +92,22 @@ t.test('a critical effect of a mild cause shows in the subject, and keeps its wo
   }])
 })
 
+t.test('a later effect on the object of its cause gets no message of its own', async t => {
+  const { hook, during } = await start(t)
+  await during(30, [FULL])
+  await during(600, [FULL, { ...ofAgent('running-out', 'node/b'), causedBy: EFFECT.causedBy }])
+  t.match(hook.bodies, { length: 1, 0: { text: 'It affects node/b (warning, running-out).' } })
+})
+
+t.test('problems that differ only in their object are told once, and keep their notices', async t => {
+  const { hook, during } = await start(t)
+  const replicas = ['w.1', 'w.2', 'w.3'].map(name => ({ ...ROUTE, object: `vm/${name}`, cause: `${name} has no node` }))
+  t.equal((await during(90, replicas)).length, 3)
+  t.same(hook.bodies.map(({ text }) => text.split('\n')), [[
+    'Cluster test', 'warning: vm/w.1: w.1 has no node (on b)', '  The same holds for vm/w.2, vm/w.3.', '  Start one.'
+  ]])
+})
+
 t.test('a cause that is muted or was sent before hides no notice', async t => {
   const muted = { severity: 'warning', until: '', reason: 'known', by: 'order' } as const
   for (const cause of [FULL, { ...FULL, muted }]) {
@@ -188,7 +204,8 @@ t.test('many problems are sent as one mail, and their text triggers no mention i
   const { node, hook, during } = await start(t, {
     config: { mail: mailTo('ops', 'gone') }, secrets: { 'hivemind-smtp': `smtp://127.0.0.1:${port}` }
   })
-  const many = Array.from({ length: 30 }, (_, at) => ({ ...ROUTE, object: `route/r${at}`, cause: '<!channel> @all' }))
+  const many = Array.from({ length: 30 }, (_, at) =>
+    ({ ...ROUTE, object: `route/r${at}`, cause: `<!channel> @all ${at}` }))
   t.equal((await during(600, many)).length, 30)
   t.equal(mails.length, 1)
   t.match(mails[0], /^Subject: test: 30 notices, first warning: route\/r0.*and 10 more/ms)
