@@ -5,8 +5,10 @@ import {
 import { parseProblems } from '@hivemind/role/protocol'
 import t from 'tap'
 import { CodedError, problemCodeOf } from '../../src/hypervisor/driver.ts'
+import { failureOf } from '../../src/hypervisor/drivers/container/health/checks.ts'
 import { GuestReport } from '../../src/hypervisor/guests/guest-report.ts'
 import { hypervisorProblems } from '../../src/hypervisor/problems.ts'
+import { guestProblemTypes } from '../../src/placement/problem-types/guests.ts'
 import { newVm, type Replica } from '../../src/shared/vm.ts'
 import { storedVm } from '../support/records.ts'
 
@@ -35,7 +37,19 @@ t.test('the remedy of a replica follows the code of its failure', async t => {
     hypervisorProblems([{ name: 'web', vm, shouldRun: true, failure, code }], new Map(), 'a')[0]?.remedy
   t.match(remedyOf('no room', 'full-disk'), /^Replacing the replica/)
   t.match(remedyOf('no room', 'full-shared-disk'), /^Restart the service that has filled the disk/)
-  t.match(remedyOf('its disk is full', 'other'), /^Read its output/)
+  t.match(remedyOf('its disk is full', 'other'), /^Read its output.* again \(hivemind apply\)/)
+})
+
+t.test('a replica without a node is told what it asks for, and where to change that', async t => {
+  const vm = { type: 'replica', nodeTags: 'zone=x', replica: { application: 'shop', service: 'web' } } as Replica
+  t.match(
+    guestProblemTypes['no-node'].remedy({ vm, why: '', isDown: false, absentNode: undefined, recovery: undefined }),
+    [{ text: 'tags that match zone=x' }, { text: 'the service web', command: ['hivemind', 'apply'] }])
+})
+
+t.test('the exit code of a health check whose program is missing is explained', async t => {
+  t.strictSame([1, 127].map(failureOf),
+    ['it has ended with exit code 1', 'it has ended with exit code 127 (command not found)'])
 })
 
 t.test('a fact has the code of a failure for as long as it has its text', async t => {

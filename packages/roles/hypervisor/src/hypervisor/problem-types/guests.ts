@@ -43,7 +43,8 @@ function replicaRemedy ({ replica: { application, service } }: Replica, code?: P
     ]
     default: return [
       step('Read its output (', hivemind`app logs ${application} ${service}`, ').'),
-      step(`Correct the node, or correct the service ${service} in the Compose file and apply that again.`)
+      step(`Correct the node, or correct the service ${service} in the Compose file and apply that again (`,
+        hivemind`apply`, ').')
     ]
   }
 }

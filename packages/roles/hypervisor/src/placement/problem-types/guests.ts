@@ -23,6 +23,18 @@ function orderRemedy ({ vm, absentNode, recovery }: UnmetOrder): readonly Step[]
   ]
 }
 
+function placingRemedy (order: UnmetOrder): readonly Step[] {
+  const { vm, absentNode, recovery } = order
+  if (vm.type !== 'replica' || absentNode !== undefined || recovery !== undefined) return orderRemedy(order)
+  const tags = vm.nodeTags ? ` and tags that match ${vm.nodeTags}` : ''
+  return [
+    step(`It needs a hypervisor with enough room${tags} (`, hivemind`node list`, ').'),
+    step(`Provide one, or change what the service ${vm.replica.service} asks for in the Compose file (`,
+      hivemind`apply`, ').'),
+    ...orderRemedy(order)
+  ]
+}
+
 export interface KeptCopy {
   readonly id: string
   readonly name: string
@@ -59,9 +71,9 @@ export const guestProblemTypes = {
   'no-node': defineProblem({
     about: ['vm'],
     meaning: 'No node fits, or the node with its disks has left the cluster.',
-    advice: 'Free some capacity, or restore the volume.',
+    advice: 'Free some capacity, correct the tags or the constraint, or restore the volume.',
     cause: ({ vm, why }: UnmetOrder) => `${titleOf(vm)} has no node: ${why}`,
-    remedy: orderRemedy,
+    remedy: placingRemedy,
     severity: {
       rule: 'critical if it should run, otherwise warning',
       of: ({ isDown }) => isDown ? 'critical' : 'warning'

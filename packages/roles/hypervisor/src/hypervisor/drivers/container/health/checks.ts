@@ -166,7 +166,11 @@ async function runWithRunc (place: Place, check: Check): Promise<Result> {
   return { failure: lateness || failureOf(code), output: texts.filter(Boolean).map(text => `${text}\n`).join('') }
 }
 
-const failureOf = (code: number): string => code === 0 ? '' : `it has ended with exit code ${code}`
+/** What a POSIX shell means by these codes. Problems omit the output of a check, because it may hold secrets. */
+const SHELL_CODES: Readonly<Record<number, string>> = { 126: ' (command not executable)', 127: ' (command not found)' }
+
+export const failureOf = (code: number): string =>
+  code === 0 ? '' : `it has ended with exit code ${code}${SHELL_CODES[code] ?? ''}`
 
 /** Kills the program when the check's time is over. `lateness` then says so, and is otherwise empty. */
 async function inTime<Value> (ended: Promise<Value>, { timeoutMs }: Check, program: { kill: () => void }) {
