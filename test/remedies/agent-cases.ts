@@ -35,7 +35,7 @@ export const AGENT = casesOf('agent', [
   { raises: ['log-level-changed'], make: ['debug log-level warn --for 1h'], ends: true },
   { raises: ['trace-on'], make: ['debug trace on --for 1h'], ends: true },
   { raises: ['process-failed'], make: ['process add pages --on a --detach'], options: { 'process start': '--detach' } },
-  { raises: ['problems-unknown role/pages'] },
+  { raises: ['problems-unknown role/pages'], options: dryRun('role update') },
   {
     raises: ['update-stopped'], make: ['role update wiki $PWD/bad-wiki.ts --detach'],
     options: { '--resume': '--detach' }, ends: true

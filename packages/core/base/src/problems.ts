@@ -47,7 +47,10 @@ export function hivemind (
 export const step = (before: string, command?: CommandWords, after = ''): Step =>
   command === undefined ? { text: before + after } : { text: before + shellLine(command) + after, command }
 
-export const remedyText = (steps: readonly Step[]): string => steps.map(({ text }) => text).join(' ')
+/** A step without final punctuation gets a full stop if the next one begins a sentence. */
+export const remedyText = (steps: readonly Step[]): string => steps
+  .map(({ text }, at) => /[^.,:;!?]$/.test(text) && /^\p{Lu}/u.test(steps[at + 1]?.text ?? '') ? `${text}.` : text)
+  .join(' ')
 
 const TAKERS = { operator: 'an operator', admin: 'an admin', root: 'root on the node' } as const
 
@@ -63,7 +66,9 @@ export const needsText = (needs: keyof typeof TAKERS): string => `needs ${TAKERS
 export function withoutQuote (effect: string, cause: string): string {
   const [own, said] = [effect.split(': '), cause.split(': ')]
   while (own.length > 1 && own.at(-1) === said.pop()) own.pop()
-  return own.join(': ')
+  const rest = own.join(': ')
+  // A name that only introduced the quote goes with it.
+  return rest === effect ? effect : rest.replace(/[:;] \S+$/, '')
 }
 
 /** What holds for all problems of a type. */
@@ -142,12 +147,28 @@ export type ProblemFactory<Types extends ProblemTypes, Result = RaisedProblem> =
   args: Parameters<Types[Type]['cause']>[0], circumstances?: Circumstances
 ) => Result
 
+/** A team's role runs without a check of its types. */
+function declarationOf (types: ProblemTypes, type: string): ProblemType<unknown> {
+  if (!Object.hasOwn(types, type))
+    throw new TypeError(`the problem type ${type} is not declared; expected one of: ${Object.keys(types).join(', ')}`)
+  const declared = types[type] as ProblemType<unknown>
+  for (const field of ['cause', 'remedy'] as const) {
+    if (typeof declared[field] !== 'function')
+      throw new TypeError(`the ${field} of the problem type ${type} must be a function`)
+  }
+  if (typeof declared.severity !== 'string' && typeof declared.severity?.of !== 'function')
+    throw new TypeError(`the severity of the problem type ${type} must be critical, warning, info or { rule, of }`)
+  return declared
+}
+
 /** @returns the function that makes the problems of these types, and of no others */
 export const problemFactory = <Types extends ProblemTypes>(types: Types): ProblemFactory<Types> =>
   (type, object, args, circumstances = {}) => {
-    const { about, reporter, meaning, advice, severity, cause, remedy, ...traits } = types[type] as ProblemType<unknown>
+    const { about, reporter, meaning, advice, severity, cause, remedy, ...traits } = declarationOf(types, type)
     const given = Object.fromEntries(Object.entries(circumstances).filter(([, value]) => value !== undefined))
     const steps = remedy(args)
+    if (!Array.isArray(steps) || steps.some(one => typeof one?.text !== 'string'))
+      throw new TypeError(`the remedy of the problem type ${type} must return steps, as in [step('Do it.')]`)
     return {
       type, object, severity: typeof severity === 'string' ? severity : severity.of(args), cause: cause(args),
       remedy: remedyText(steps), steps, ...traits, ...given

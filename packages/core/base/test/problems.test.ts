@@ -1,6 +1,6 @@
 /** Declared types of problems, and the commands in their steps. */
 import t from 'tap'
-import { defineProblem, hivemind, problemFactory, step } from '../src/problems.ts'
+import { defineProblem, hivemind, problemFactory, remedyText, step, withoutQuote } from '../src/problems.ts'
 
 const problem = problemFactory({
   leak: defineProblem({
@@ -42,4 +42,28 @@ t.test('a list gives a word for each item, and repeats its option', async t => {
     hivemind`stop ${['a', 'b']} --but ${[]} --on ${['c', 'd']}`,
     ['hivemind', 'stop', 'a', 'b', '--on', 'c', '--on', 'd']
   )
+})
+
+t.test('a mistake in a declaration is named with its type', async t => {
+  const leak = defineProblem({ about: ['pump'], severity: 'info', meaning: '', cause: () => '', remedy: () => [] })
+  const mistakes: ReadonlyArray<readonly [object, RegExp]> = [
+    [{ remedy: () => 'Seal it.' }, /remedy of the problem type leak must return steps/],
+    [{ remedy: () => ['Seal it.'] }, /remedy of the problem type leak must return steps/],
+    [{ remedy: undefined }, /remedy of the problem type leak must be a function/],
+    [{ cause: 'it leaks' }, /cause of the problem type leak must be a function/],
+    [{ severity: undefined }, /severity of the problem type leak must be critical/]
+  ]
+  for (const [fields, error] of mistakes)
+    t.throws(() => problemFactory({ leak: { ...leak, ...fields } })('leak', 'pump/a', {}), error)
+  t.throws(() => problem('leek' as 'leak', 'pump/a', ARGS), /leek is not declared; expected one of: leak/)
+})
+
+t.test('sentences without final punctuation do not run together', async t => {
+  t.equal(remedyText(['Stop it', 'and wait', 'Seal it.', 'Start it'].map(text => step(text))),
+    'Stop it and wait. Seal it. Start it')
+})
+
+t.test('an effect without its quote does not end in a bare name', async t => {
+  t.equal(withoutQuote('none works: a hangs; b: it exits', 'replica b: it exits'), 'none works: a hangs')
+  t.equal(withoutQuote('it fails: EIO', 'it is full'), 'it fails: EIO')
 })

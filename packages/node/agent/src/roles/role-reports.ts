@@ -69,8 +69,11 @@ export class RoleReports {
 
   /** @returns why the role did not tell its problems */
   async #refresh (name: string, role: ReportingRole): Promise<readonly Finding[]> {
-    const unknown = (why: string, afterMs?: number): Finding =>
-      finding('problems-unknown', `role/${name}`, { role: name, node: this.#node, why: excerpt(why) }, { afterMs })
+    const source = this.#control().roles.get(name)?.source
+    const isOfTeam = source === undefined || shippedRoleOf(name, source) === undefined
+    const unknown = (why: string, isSilent = false): Finding => finding('problems-unknown', `role/${name}`,
+      { role: name, node: this.#node, why: excerpt(why), isMistake: isOfTeam && !isSilent },
+      { afterMs: isSilent ? SILENT_MS : undefined })
     try {
       const answer = await role.ask(LIST_PROBLEMS, null, true, ANSWER_MS)
       if (answer === null) return []
@@ -80,7 +83,7 @@ export class RoleReports {
     } catch (error) {
       const code = error instanceof HivemindError ? error.code : ''
       if (code === 'HIVE_ROLE_ELSEWHERE' || code === 'HIVE_ROLE_ENDED') return []
-      return [unknown((error as Error).message, code === 'HIVE_ROLE_DECLINED' ? undefined : SILENT_MS)]
+      return [unknown((error as Error).message, code !== 'HIVE_ROLE_DECLINED')]
     }
   }
 

@@ -32,7 +32,9 @@ t.test('an invalid entry in the answer of a role erases no other', async t => {
       manifest: null, writeLoop: '', keepsExiting: false, ask: async () => [LEAK, entry],
       localStatus: () => ({ state: 'ready', problem: '', crashes: 0 }) as never
     }
-    t.strictSame(linesOf(await new RoleReports('b', new Map([['pumps', role]]), start, () => null).findings()),
+    const found = await new RoleReports('b', new Map([['pumps', role]]), start, () => null).findings()
+    t.match(found[0]?.remedy, /^Correct that in the code .* role update pumps$/)
+    t.strictSame(linesOf(found),
       [`warning: role pumps does not tell its problems: ${why}`, 'critical: it leaks'])
   }
 })

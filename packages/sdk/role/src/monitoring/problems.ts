@@ -100,10 +100,16 @@ export const sdkProblem = problemFactory({
   })
 })
 
+/** The position of an invalid problem in its list does not tell the author which one it is. */
+function culpritOf (given: unknown, { issues: [first] }: z.ZodError): string {
+  const { type, object } = Object(Object(given)[first?.path[0] ?? ''])
+  return typeof type === 'string' && typeof object === 'string' ? `, in the problem ${type} of ${object}` : ''
+}
+
 /** Check what the `problems` of a role returned, and limit their number. @throws when one is invalid */
 export function readProblems (role: string, given: unknown): readonly CheckedProblem[] {
   const { data, error } = z.array(problem).safeParse(given)
-  if (error !== undefined) throw new Error(`problems: ${describeIssue(error)}`)
+  if (error !== undefined) throw new Error(`problems: ${describeIssue(error)}${culpritOf(given, error)}`)
   const sorted = data.toSorted((one, other) => bySeverity(one, other) || one.object.localeCompare(other.object))
   const next = sorted[ROLE_PROBLEMS_MAX]
   if (next === undefined) return sorted

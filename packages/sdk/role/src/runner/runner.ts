@@ -31,6 +31,8 @@ const RETRY_MS_MAX = 10_000
 /** After so many failures in a row, which take a second and a half, commands stop waiting for the role. */
 const FAILING_TRIES = 5
 const HEALTH_MS = 10_000
+/** With the agent's own delay, a health check that hangs is listed after a minute. */
+const UNANSWERED_CHECKS_MAX = 4
 /**
  * For this long after a grant, resource checks wait for the first `reconcile`. The limit keeps a `reconcile` that hangs
  * from slowing down all writes.
@@ -78,6 +80,8 @@ export class Runner {
   #tries = 0
   #timer: NodeJS.Timeout | null = null
   readonly #healthTimer: NodeJS.Timeout | null
+  /** How many health checks have begun since one last returned. */
+  #unansweredChecks = 0
   /** Reconciles the present view again. */
   readonly #alarm = new Alarm(() => this.again())
 
@@ -325,10 +329,13 @@ export class Runner {
     return await this.#collect(async context => readProblems(name, await problems?.(context) ?? []))
   }
 
-  /** As `problems`, but an invalid one hides no other. */
+  /** As `problems`, but an invalid one hides no other, and a health check that hangs is told. */
   async problemReport (): Promise<ProblemReport | null> {
     const { problems, manifest: { name } } = this.#role
-    return await this.#collect(async context => reportProblems(name, await problems?.(context) ?? []))
+    return await this.#collect(async context => [
+      ...reportProblems(name, await problems?.(context) ?? []),
+      ...this.#unansweredChecks > UNANSWERED_CHECKS_MAX ? [{ unknown: 'its function health does not return' }] : []
+    ])
   }
 
   /** The problems by which an update is judged: all but the intended ones, and a failure of the health check. */
@@ -365,7 +372,9 @@ export class Runner {
   async #check (): Promise<void> {
     if (this.#input === null || this.#role.health === null) return
     const { signal } = this.#abortController
+    this.#unansweredChecks++
     const problem = await this.#role.health(this.#context(this.#input, signal)).catch(locatedMessage)
+    this.#unansweredChecks = 0
     if (!signal.aborted) this.#host.emit({ type: 'health', problem })
   }
 

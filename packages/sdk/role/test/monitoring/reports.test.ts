@@ -7,7 +7,7 @@ import { parseNodeProblems, readProblems, reportProblems } from '../../src/monit
 const PROBLEM = { type: 'leak', object: 'pump/a', severity: 'warning', cause: 'it leaks', remedy: 'Close it.' }
 
 t.test('an invalid problem is refused with its field', async t => {
-  t.throws(() => readProblems('x', [{ ...PROBLEM, severity: 'error' }]), /problems: 0.severity/)
+  t.throws(() => readProblems('x', [{ ...PROBLEM, severity: 'error' }]), /problems: 0.severity.* leak of pump.a$/)
   t.throws(() => readProblems('x', [{ ...PROBLEM, type: 'No Instance' }]), /0.type: expected a word/)
   t.throws(() => readProblems('x', [{ ...PROBLEM, since: new Date('never') }]), /0.since/)
 })

@@ -1,6 +1,14 @@
 /** The types of problems of the whole cluster, and of what it does not know. Pure. */
 import { defineProblem, hivemind, LIMITS, MORE_PROBLEMS, step } from '@hivemind/base'
 
+export interface UnknownProblems {
+  readonly node: string
+  readonly role?: string
+  readonly why: string
+  /** A team's role has told what is wrong with it, so its output has nothing to add. */
+  readonly isMistake?: boolean
+}
+
 export const NAMES_SHOWN = 3
 
 export const someNames = (names: readonly string[]): string =>
@@ -20,13 +28,15 @@ export const CLUSTER_TYPES = {
     about: ['node', 'role'], reporter: 'own-node', severity: 'warning', hidesOthers: true,
     meaning: 'A role does not tell its problems, a check of the node fails or hangs, or a report cannot be read. ' +
       'Problems may be [missing from the list](evidence.md#unknown-results).',
-    advice: "Read `role logs`, or the log of the node's agent.",
-    cause: ({ node, role, why }: { node: string, role?: string, why: string }) => role === undefined
+    advice: "Correct the role, or read `role logs` or the log of the node's agent.",
+    cause: ({ node, role, why }: UnknownProblems) => role === undefined
       ? `not all problems of ${node} are known: ${why}`
       : `role ${role} does not tell its problems: ${why}`,
-    remedy: ({ node, role }) => role === undefined
+    remedy: ({ node, role, isMistake }) => role === undefined
       ? [step(`Read the log of the agent on ${node}, and run there: `, hivemind`doctor`)]
-      : [step('See ', hivemind`role logs ${role} --on ${node}`)]
+      : isMistake
+        ? [step('Correct that in the code of the role, and run: ', hivemind`role update ${role}`)]
+        : [step('See ', hivemind`role logs ${role} --on ${node}`)]
   }),
 
   'unconfirmed': defineProblem({
