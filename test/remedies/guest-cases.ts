@@ -220,7 +220,7 @@ const DEPLOYER = casesOf('deployer', [
     }
   },
   {
-    raises: ['dependent-fails'],
+    raises: ['dependent-fails', 'dependency-stopped'],
     async compute () {
       const model = await serving()
       model.client.order({ scale: { db: 0 } })

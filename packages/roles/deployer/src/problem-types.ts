@@ -65,6 +65,15 @@ export const problemTypes = {
     remedy: replicaSteps
   }),
 
+  'dependency-stopped': defineProblem({
+    about: ['app'], severity: 'critical',
+    meaning: 'A service is scaled to 0, and one that depends on it fails.',
+    advice: 'Scale it up, or scale its dependents to 0 too.',
+    cause: ({ dependents }: OfService & { dependents: readonly string[] }) =>
+      `it is scaled to 0 replicas, and what depends on it fails: ${dependents.join(', ')}`,
+    remedy: ({ app, service }) => [step('Scale it up: ', hivemind`app scale ${app} ${service}=1`)]
+  }),
+
   'dependent-fails': defineProblem({
     about: ['app'], severity: 'critical',
     meaning: "A service fails its route's test or its health check since one that it depends on was changed or " +

@@ -16,10 +16,18 @@ export interface Dependency {
    * - `related`: the object may depend on it, as a service does on a database that its file does not mention.
    */
   readonly type: 'part' | 'shared' | 'local' | 'related'
+  /** It counts only while the object has a problem of this type. */
+  readonly onlyWith?: string
 }
 
-/** An object that is out of service on purpose, such as a stopped guest. No role reports that as a problem. */
-export interface Halt { readonly object: string, readonly cause: string, readonly steps: readonly Step[] }
+/** An object that is out of service on purpose, such as a stopped guest. */
+export interface Halt {
+  readonly object: string
+  readonly cause: string
+  readonly steps: readonly Step[]
+  /** The type of problem that takes its place once it does harm. */
+  readonly listedAs?: string
+}
 
 interface Row {
   readonly name: string
@@ -74,6 +82,7 @@ const application: Rule = ({ name: app }, find) => [
       ...links(object, 'part', 'vm/volume.', volumes),
       ...haltIf(replicas === '0' && textAt(spec, 'job') !== 'true', object, 'it is scaled to 0 replicas',
         step('Scale it up: ', hivemind`app scale ${app} ${name}=1`))
+        .map(halt => ({ ...halt, listedAs: 'dependency-stopped' }))
     ]
   })
 ]
@@ -112,7 +121,7 @@ const route: Rule = ({ name, definition, tags }, find, ownersByApp) => {
 }
 
 /** A resource of the kind `vm` is a volume, a replica of an application, or a standalone guest. */
-const guest: Rule = ({ name, definition, tags }) => {
+const guest: Rule = ({ name, definition, tags }, find) => {
   const object = `vm/${name}`
   const ofAnyGuest = [
     ...links(object, 'part', 'vm/volume.', textsAt(definition, 'volumes.name')),
@@ -136,7 +145,11 @@ const guest: Rule = ({ name, definition, tags }) => {
   const isSpare = 'hivemind-run' in tags || (isStopped && run !== '0') ||
     (textAt(definition, 'exit.run') === run && textAt(definition, 'exit.outcome') === 'finished')
   const service = `app/${app}/${textAt(definition, 'replica.service')}`
-  return [...ofAnyGuest, ...links(service, 'part', '', isSpare ? [] : [object])]
+  // The services that it needs explain why its program fails, but not why it has no node.
+  const revision = find(`revision/${textAt(definition, 'replica.revision')}`)
+  const peers = links(object, 'part', `app/${app}/`, textsAt(revision, 'definition.spec.dependsOn.service'))
+    .map(peer => ({ ...peer, onlyWith: 'guest-fails' }))
+  return [...ofAnyGuest, ...peers, ...links(service, 'part', '', isSpare ? [] : [object])]
 }
 
 const user: Rule = ({ name, definition }) => {

@@ -182,6 +182,16 @@ const ON_A = { nodes: ['a'], nodeCount: 1 }
 const TUNNEL = [critical('tunnel/a/b', ON_A), critical('network/lan', { ...ON_A, dependsOn: ['tunnel/a/b'] })]
 const FIREWALL = critical('network/lan', { ...ON_A, type: 'firewall-drops' })
 const FULL = critical('node/a', { ...ON_A, type: 'disk-full' })
+const WEB = { application: 'shop', service: 'web', revision: 'shop.web.1' }
+const FAILING = critical('vm/web', { type: 'guest-fails' })
+
+t.test('a stopped database comes first and once, before the replicas that fail for it', async t => {
+  const cluster = await shop(t)
+  cluster.change('vm/web', { definition: { replica: WEB } })
+  cluster.change('hivemind-app/shop', { definition: { serving: 1, wanted: 1, scale: { db: 0 } } })
+  cluster.problems = [FAILING, critical('app/shop/db', { type: 'dependency-stopped' })]
+  for (const asked of ['app/shop', 'shop.test', 'vm/web']) t.equal(await causesOf(cluster, asked), 'app/shop/db vm/web')
+})
 
 /** `=` is a stated link, and `~` an inferred one. */
 const LINKS: ReadonlyArray<readonly [string, readonly ClusterProblem[], readonly string[]]> = [
@@ -189,6 +199,10 @@ const LINKS: ReadonlyArray<readonly [string, readonly ClusterProblem[], readonly
     ['network/lan = tunnel/a/b', 'route/shop.test ~ tunnel/a/b']],
   ['a foreign firewall explains a route', [ROUTE, FIREWALL], ['route/shop.test ~ firewall-drops']],
   ['a dead database explains a route', [ROUTE, critical('app/shop/db')], ['route/shop.test ~ app/shop/db']],
+  ['a dead database explains a failing replica', [FAILING, critical('app/shop/db')], ['guest-fails ~ app/shop/db']],
+  ['a dead database explains no lack of a node', [{ ...FAILING, type: 'no-node' }, critical('app/shop/db')], []],
+  ['a full disk explains the warning of it, and no other of its node',
+    [FULL, warning('node/a', { type: 'running-out', since: NOON }), warning('node/a')], ['running-out ~ disk-full']],
   ['a full disk explains a route', [ROUTE, FULL], ['route/shop.test ~ disk-full']],
   ['a full disk explains a role on its node', [critical('role/nginx', ON_A), FULL], ['role/nginx ~ disk-full']],
   ['a full disk explains no role on another node', [critical('role/nginx', { ...ON_A, nodes: ['b'] }), FULL], []],
@@ -203,8 +217,7 @@ const LINKS: ReadonlyArray<readonly [string, readonly ClusterProblem[], readonly
 for (const [title, problems, expected] of LINKS) {
   t.test(`in the list of problems, ${title}`, async t => {
     const cluster = await shop(t)
-    const definition = { replica: { application: 'shop', service: 'web' }, networks: [{ network: 'lan' }] }
-    cluster.change('vm/web', { definition })
+    cluster.change('vm/web', { definition: { replica: WEB, networks: [{ network: 'lan' }] } })
     const candidates = new CandidateCache().candidates({ control: cluster.control, topics: new Map() }, problems)
     t.strictSame(linksOf(withCausesAndMutes(problems, candidates, [], new Map(), NOON)), expected)
   })

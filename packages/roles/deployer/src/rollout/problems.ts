@@ -100,7 +100,8 @@ function replicasMissing (plan: ServicePlan, rollout: RolloutState): readonly Pr
   if (!rollout.clock.hasLasted(`missing ${rollout.name} ${name}`, LIMITS_MS.missing) && !hangs) return []
   const replica = next.members.find(one => gates.get(one)?.isPassed === false)
   const moves = replica !== undefined && replica.phase !== 'unknown' && isMoving(lifeOf(replica.row))
-  const isDown = passed === 0 && !moves && next.leaving.every(({ phase }) => phase !== 'running')
+  const isDown = passed === 0 && !moves &&
+    !next.leaving.some(({ phase, health = 'healthy' }) => phase === 'running' && health === 'healthy')
   return [problem('replicas-missing', `app/${rollout.name}/${name}`, {
     app: rollout.name, service: name, passed, wanted: next.wanted, isDown, replica: replica?.row.name ?? name,
     note: noteOf(plan), replaced: next.leaving.find(({ health }) => health === 'unhealthy')?.row.name,

@@ -94,11 +94,32 @@ t.test('a stopped peer is reported, and its return restarts the dependent', asyn
   const model = await site()
   model.client.order({ scale: { php: 0 } })
   await model.wait(15_000)
-  t.same([model.outcome.restarts, model.problems.map(({ type }) => type)], [0, ['dependent-fails']])
+  t.same([model.outcome.restarts, model.problems.map(({ type }) => type).sort()],
+    [0, ['dependency-stopped', 'dependent-fails']])
   t.equal(progressOf(model.view, 'shop')[1]?.retest, 'failed')
   model.client.order({ scale: { php: 1 } })
   await model.wait(20_000)
   t.same([model.outcome, model.problems], [{ serving: 1, restarts: 1, works: true }, []])
+})
+
+t.test('a stopped peer stays reported while healing restarts and replaces its dependent', async t => {
+  const model = await site({ php: {}, front: { dependsOn, container: { healthCheck: { command: ['check'] } } } })
+  model.client.order({ scale: { php: 0 } })
+  for (const node of model.nodes) node.failsChecks = true
+  await model.wait(40_000)
+  for (let round = 0; round < 12; round++) {
+    await model.wait(10_000)
+    const critical = model.problems.filter(one => one.severity === 'critical')
+    t.strictSame(critical.map(one => `${one.type} ${one.object}`).sort(),
+      ['dependency-stopped app/shop/php', 'dependent-fails app/shop/front', 'replicas-missing app/shop/front'])
+  }
+})
+
+t.test('a stopped peer that nothing misses is no problem', async t => {
+  const model = await site({ php: {}, worker: { dependsOn } })
+  model.client.order({ scale: { php: 0, worker: 2 } })
+  await model.wait(15_000)
+  t.strictSame(model.problems, [])
 })
 
 t.test('the loss of a node restarts a dependent that knew a replica there', async t => {

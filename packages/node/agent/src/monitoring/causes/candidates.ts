@@ -30,7 +30,9 @@ export function candidatesOf (problems: readonly ClusterProblem[], graph: Depend
 /** What keeps an object from working does not explain each of its problems, such as its kept disks. */
 function mayInfer (cause: Suspect, effect: ClusterProblem): boolean {
   const { object, severity, impact, adminOnly, since, nodes, nodeCount } = effect
-  if (!cause.isLikely || cause.object === object || isElsewhere(cause, effect)) return false
+  // The problems of one object are independent, except for a warning of what has now happened.
+  if (cause.object === object) return cause.type === 'disk-full' && effect.type === 'running-out'
+  if (!cause.isLikely || isElsewhere(cause, effect)) return false
   if (severity === 'info' || impact === 'aside' || (adminOnly === true && impact !== 'outage')) return false
   if (since < (cause.since ?? since) - PREEXISTING_MS) return false
   // A role depends on all its nodes, but fails on one of them for a reason on that node.

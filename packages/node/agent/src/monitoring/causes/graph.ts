@@ -141,7 +141,8 @@ export class DependencyGraph {
     const { kind, name } = partsOf(object)
     const implied = kind === 'role' ? this.#ofRole(name, isAsked) : this.#ofResource(object)
     return [
-      ...(this.#defined.get(object) ?? []).filter(one => 'on' in one),
+      ...(this.#defined.get(object) ?? []).filter(one => 'on' in one)
+        .filter(({ onlyWith }) => onlyWith === undefined || this.#hasProblem(object, onlyWith)),
       ...this.#observed.get(object) ?? [],
       ...implied.map(on => link(object, on)),
       // Much goes on without a quorum, but nothing is repaired.
@@ -155,10 +156,16 @@ export class DependencyGraph {
       .map(problem => ({ ...problem, severity: problem.muted?.severity ?? problem.severity }))
       .filter(({ severity, impact }) => isAsked || severity !== 'info' || impact === 'outage')
     const halts = (this.#defined.get(object) ?? []).filter(one => 'cause' in one).slice(0, 1)
-      .map(halt => ({ ...halt, ...advice(...halt.steps), type: 'halted', severity: 'info' } as const))
+      .filter(({ listedAs }) => listedAs === undefined || !this.#hasProblem(object, listedAs))
+      .map(({ listedAs, ...halt }) =>
+        ({ ...halt, ...advice(...halt.steps), type: 'halted', severity: 'info' } as const))
     const absence = problems.some(({ severity }) => severity === 'critical') ? null : this.#absence(object)
     const severity = isAsked && absence?.type === 'missing' ? 'info' : 'critical'
     return [...absence === null ? [] : [{ ...absence, object, severity } as const], ...problems, ...halts]
+  }
+
+  #hasProblem (object: string, type: string): boolean {
+    return this.#problems.get(object)?.some(one => one.type === type) === true
   }
 
   #ofResource (object: string): readonly string[] {

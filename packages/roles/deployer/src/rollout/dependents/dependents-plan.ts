@@ -4,12 +4,12 @@
  */
 import type { Problem } from '@hivemind/role'
 import type { Failure } from '../../kinds.ts'
-import { problem } from '../../problem-types.ts'
 import { operationsOf, type Planned } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import type { ServicePlan } from '../services/service-plan.ts'
 import { planNeighbours } from './neighbours.ts'
 import { asPeer, combinePeers, type Peers } from './peers.ts'
+import { dependentProblems } from './problems.ts'
 import { planRetest, type Retest } from './retest.ts'
 
 /** A service is in the first of these states that one of its replicas has. */
@@ -44,8 +44,7 @@ export function planDependents (plans: readonly ServicePlan[], rollout: RolloutS
   const having = (state: Retest['state']) => [...retests].filter(([, retest]) => retest.state === state)
   const [failure] = having('broken').map(([service, { problem: why }]) =>
     ({ service, replica: '', reason: `${service} depends on what has changed, and no longer works: ${why}` }))
-  const problems = having('failed').map(([service, { problem: why }]) =>
-    problem('dependent-fails', `app/${rollout.name}/${service}`, { app: rollout.name, service, why }))
+  const problems = dependentProblems(plans, new Map(having('failed')), rollout)
   const operations = [...operationsOf(all), ...plans.flatMap(plan => planNeighbours(plan, rollout))]
   return { retests, failure, problems, operations }
 }
