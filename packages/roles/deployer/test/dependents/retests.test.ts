@@ -160,6 +160,26 @@ t.test('a neighbour is not restarted while it works, and only once if that does 
   }
 })
 
+const hasRetested = ({ trace }: Site): boolean => trace.some(line => line.includes('its tests are repeated'))
+
+t.test('a neighbour is neither tested nor restarted for a service that keeps its address', async t => {
+  const php: Draft = { volumes: [{ name: 'data', path: '/data' }], runtime: {} }
+  const model = await site({ ...LOOSE, php })
+  await rollOut(model, { ...LOOSE, php: { ...php, ...version(2) } })
+  await model.wait(40_000)
+  t.same([model.outcome.serving, hasRetested(model), model.outcome.restarts, model.maySleep], [2, false, 0, true])
+})
+
+t.test('a neighbour is tested and restarted for a new address, unless it has restart: "no"', async t => {
+  for (const [restartPolicy, restarts] of [['always', 1], ['no', 0]] as const) {
+    const drafts: Drafts = { php: {}, front: { routes: [ROUTE], container: { restartPolicy } } }
+    const model = await site(drafts)
+    await rollOut(model, { ...drafts, php: version(2) })
+    await model.wait(40_000)
+    t.same([hasRetested(model), model.outcome.restarts], [restarts > 0, restarts])
+  }
+})
+
 t.test('a neighbour is restarted when a stopped service returns, and not before', async t => {
   const model = await site(LOOSE)
   for (const php of [0, 1]) {

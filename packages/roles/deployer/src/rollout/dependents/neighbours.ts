@@ -18,7 +18,7 @@ import { hasRetestMark, isStarting, tag, testsOf, verdictOf } from './retest.ts'
 const MARK = 'hivemind-neighbours'
 
 interface Neighbours {
-  /** The number of services that may answer, a dot, and a digest of the addresses. */
+  /** The number of services that may answer, a dot, and a digest of the addresses at which they may. */
   readonly state: string
   readonly isChanging: boolean
   /** Whether one runs that is not live. It may hide that the replica has kept its address. */
@@ -29,6 +29,8 @@ const servicesIn = (state: string): number => Number.parseInt(state, 10)
 
 export function planNeighbours ({ service: { target }, next }: ServicePlan, rollout: RolloutState): Operation[] {
   if (target === undefined || rollout.application?.app.serving === 0) return []
+  // This is healing, which `restart: "no"` turns off. Extra checks would then serve no purpose.
+  if (target.spec.container.restartPolicy === 'no') return []
   const live = next?.members.filter(({ isLive }) => isLive) ?? []
   const networks = target.spec.networks.map(one => networkName(rollout.name, one, target.spec))
   const isQuiet = networks.every(name => rollout.snapshot.replicasIn(name).areLive)
@@ -46,7 +48,7 @@ function neighboursOf (own: string, networks: readonly string[], rollout: Rollou
   const answering = all.filter(one => one.isLive || mayAnswer(one))
   const services = new Set(answering.map(({ row, service }) => `${row.tags[TAGS.app]} ${service}`))
   const isLeaving = answering.length > live.length
-  const digest = digestOf([isLeaving, ...live.map(({ address }) => address).sort()])
+  const digest = digestOf(answering.map(({ address }) => address).sort())
   return { state: `${services.size}.${digest}`, isChanging: live.length < all.length, isLeaving }
 }
 
@@ -60,10 +62,13 @@ function planReplica (
     return isChanging ? tag(replica, { [MARK]: state }, 'a service in its network changes') : undefined
   // The gates of a trial come first, and so do the rounds for declared peers.
   if (rollout.isChanged(version) || hasRetestMark(replica) || (known === state && isChanging)) return undefined
+  const isMissing = servicesIn(state) < servicesIn(known)
+  // A service that stops first returns with its address, so the mark must outlast the gap.
+  if (isMissing && isChanging && !hasTaken('missing', LIMITS_MS.gate)) return undefined
   const tags = { ...others, ...isChanging && { [MARK]: state } }
   const done = change(row, { tags }, 'it needs no restart for the services in its network')
   // A program may not even start while the name of a stopped service is unknown.
-  if (known === state || servicesIn(state) < servicesIn(known) || !mayRestart(replica)) return done
+  if (known === state || isMissing || !mayRestart(replica)) return done
   if (isLeaving && !hasTaken('leaving', LIMITS_MS.gate)) return undefined
 
   const round = digestOf([known, state, row.definition['run']])
