@@ -4,26 +4,19 @@
  * and it is restarted once if they fail. No rollout waits for that, or fails by it. Pure.
  */
 import { RETEST_TAG, restartedReplica } from '@hivemind/contracts'
-import { inStartOrder, type ServiceVersion, withDependencies } from '../../state/applications.ts'
-import { networkName, TAGS } from '../../state/names.ts'
+import type { ServiceVersion } from '../../state/applications.ts'
+import { networkName } from '../../state/names.ts'
 import type { Replica } from '../../state/snapshot.ts'
 import { LIMITS_MS } from '../model/clock.ts'
 import { change, type Operation } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import type { ServicePlan } from '../services/service-plan.ts'
-import { digestOf, mayAnswer } from './peers.ts'
+import { type Neighbours, neighboursOf } from './neighbourhood.ts'
+import { digestOf } from './peers.ts'
 import { hasRetestMark, isStarting, tag, testsOf, verdictOf } from './retest.ts'
 
 /** While neighbours change, this tag has their `state` as the replica last knew it. */
 const MARK = 'hivemind-neighbours'
-
-interface Neighbours {
-  /** The number of services that may answer, a dot, and a digest of the addresses at which they may. */
-  readonly state: string
-  readonly isChanging: boolean
-  /** Whether one runs that is not live. It may hide that the replica has kept its address. */
-  readonly isLeaving: boolean
-}
 
 const servicesIn = (state: string): number => Number.parseInt(state, 10)
 
@@ -38,18 +31,6 @@ export function planNeighbours ({ service: { target }, next }: ServicePlan, roll
   if (concerned.length === 0) return []
   const neighbours = neighboursOf(target.name, networks, rollout)
   return concerned.flatMap(one => planReplica(one, target, neighbours, rollout) ?? [])
-}
-
-function neighboursOf (own: string, networks: readonly string[], rollout: RolloutState): Neighbours {
-  const declared = withDependencies(inStartOrder([...rollout.target.values()]), ({ name }) => name === own)
-  const all = networks.flatMap(name => rollout.snapshot.replicasIn(name).replicas)
-    .filter(({ row, service }) => row.tags[TAGS.app] !== rollout.name || !declared.has(service))
-  const live = all.filter(({ isLive }) => isLive)
-  const answering = all.filter(one => one.isLive || mayAnswer(one))
-  const services = new Set(answering.map(({ row, service }) => `${row.tags[TAGS.app]} ${service}`))
-  const isLeaving = answering.length > live.length
-  const digest = digestOf(answering.map(({ address }) => address).sort())
-  return { state: `${services.size}.${digest}`, isChanging: live.length < all.length, isLeaving }
 }
 
 function planReplica (
