@@ -106,6 +106,10 @@ cron:
     paused: true
 `
 
+/** The role `dns` gets this setting when it is enabled, and keeps it although the file does not name it. */
+const withLocalClients = (text: string): string =>
+  text.replace('  dns:\n    settings:\n', '$&      clients:\n        - local\n')
+
 t.test('the configuration of a cluster', { skip }, async t => {
   await fleet.init()
   mkdirSync(join(fleet.directory, 'machines'))
@@ -114,7 +118,7 @@ t.test('the configuration of a cluster', { skip }, async t => {
 
   await t.test('makes a new cluster what it says, and changes nothing the second time', async t => {
     t.match(expectOk(await run('apply', `${text}secrets: [nginx.staff]\n`)).stdout, /secret nginx.staff is missing/)
-    t.equal(await exported(), text)
+    t.equal(await exported(), withLocalClients(text))
     const before = await versions()
     t.match(expectOk(await run('apply', text, '--prune')).stdout, /^nothing to change; 13 unchanged\n$/)
     t.same(await versions(), before)
@@ -139,7 +143,7 @@ t.test('the configuration of a cluster', { skip }, async t => {
       .replace('    rate: 5/s\n', '').replace('maximum: 2', 'maximum: 3').replace('30 2 *', '30 3 *')
       .replace('vxlan: 4', 'vxlan: 5').replace('5GB', '6GB')
     t.match(expectOk(await run('apply', text, '--prune', '--yes')).stdout, /~ pool px\n {4}maximum: 2 -> 3\n/)
-    t.equal(await exported(), text)
+    t.equal(await exported(), withLocalClients(text))
     t.match(await hivemind('pool', 'list'), /paused/)
   })
 

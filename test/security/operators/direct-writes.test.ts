@@ -20,13 +20,13 @@ const CLOSED_FIELDS: Readonly<Record<string, string>> = {
     'failures problem challenges',
   'hivemind-shadow': 'credentials adminTargets held since report',
   image: 'sha256 bytes format sizeMiB parameters layers volumes source architecture',
-  network: 'isolated sealed',
+  network: 'isolated sealed reservations',
   pool: 'provider image sshKeys firewall network ports refresh',
   route: 'overridden adminTargets inheritedTargets',
   user: 'suspended suspendedUntil',
   vm: 'userData command environment entrypoint runAs workdir healthCheck commonProcessor placed moveTo move moved ' +
     'imported restored replaces replaced follows resumes followed problem task stamp made adopted removed replica ' +
-    'secret ready exit grows copy architecture'
+    'secret ready exit grows copy architecture hostNames'
 }
 const CLOSED_KINDS = [
   'fence', 'hivemind-app', 'hivemind-backup-job', 'hivemind-backup-record', 'hivemind-backup-repository',
