@@ -167,16 +167,17 @@ check(6, [settled(5)], {
   }
 })
 
-const knock = (second: number, ...admittedBy: string[]): Entry =>
-  at(second, { type: 'knock', client: 'visitor', admittedBy })
+const accessAttempt = (second: number, ...admittedBy: string[]): Entry =>
+  at(second, { type: 'accessAttempt', client: 'visitor', admittedBy })
 
-check(7, [settled(5), knock(10)], {
+check(7, [settled(5), accessAttempt(10)], {
   broken: {
-    'one node lets a stranger in': [knock(20, 'b'), knock(21, 'b')],
-    'the opening lasts only while a command runs': [knock(20, 'a'), command(21, 0, WARNING), knock(22)],
-    'a fault opens it': [fault(15), knock(20, 'a')]
+    'one node lets a stranger in': [accessAttempt(20, 'b'), accessAttempt(21, 'b')],
+    'the opening lasts only while a command runs':
+      [accessAttempt(20, 'a'), command(21, 0, WARNING), accessAttempt(22)],
+    'a fault opens it': [fault(15), accessAttempt(20, 'a')]
   },
-  kept: { 'every node refuses': [knock(20)] }
+  kept: { 'every node refuses': [accessAttempt(20)] }
 })
 
 check('calm', [at(10, { type: 'notice', text: 'no-instance' })], {

@@ -29,7 +29,7 @@ interface Bodies {
   /** One attempt of a client. */
   probe: ClientProfile & { startMs: number, error: string | null }
   /** One attempt of a client that was shut out, with the nodes that let it in. */
-  knock: { client: string, admittedBy: readonly string[] }
+  accessAttempt: { client: string, admittedBy: readonly string[] }
   /** What one agent says. The verdict is null if it does not answer. */
   look: { node: string, startMs: number, verdict: string | null, problems: readonly SeenProblem[] }
   /** An acknowledged write. `server` is different for each start of the database. */

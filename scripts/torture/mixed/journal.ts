@@ -41,7 +41,7 @@ export class Journal {
     switch (seen.type) {
       case 'probe':
         return this.#changes(seen.client, seen.error === null) && `${seen.client}: ${seen.error ?? 'works'}`
-      case 'knock':
+      case 'accessAttempt':
         return this.#changes(seen.client, seen.admittedBy) &&
           `${seen.client}: gets in at ${seen.admittedBy.join(', ') || 'no node'}`
       case 'look': {

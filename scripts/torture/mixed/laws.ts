@@ -203,7 +203,7 @@ function * interruptions (history: History): Iterable<Violation> {
 /** Law 7: what was closed stays closed. No step names it again, so nothing excuses an opening. */
 function * openings (history: History): Iterable<Violation> {
   const inside = new Set<string>()
-  for (const { client, admittedBy, atMs } of entriesOf(history, 'knock')) {
+  for (const { client, admittedBy, atMs } of entriesOf(history, 'accessAttempt')) {
     if (admittedBy.length === 0) inside.delete(client)
     if (admittedBy.length === 0 || inside.has(client)) continue
     inside.add(client)

@@ -51,5 +51,5 @@ export async function shutOutStrangers (cluster: Cluster, clients: Clients, jour
   ])
   await Promise.all([...strangers, ...visitorsOf(clients, OFFICE.otherHost)].map(one =>
     clients.repeat(one.pauseMs, async () =>
-      journal.record({ type: 'knock', client: one.client, admittedBy: await admittingNodes(one) }))))
+      journal.record({ type: 'accessAttempt', client: one.client, admittedBy: await admittingNodes(one) }))))
 }
