@@ -12,11 +12,14 @@ export const doctor: DoctorExtension = {
 }
 
 /** @returns undefined if `placement` cannot tell */
-export async function forecastDrain (context: Context, node: string): Promise<DrainForecast | undefined> {
+export async function forecastDrain (
+  context: Context, node: string, awaited?: DrainForecast['awaited']
+): Promise<DrainForecast | undefined> {
   const client = await context.client()
   if (!hasPlacement((await client.call('role-list')).items)) return { stranded: [], interrupted: [] }
   try {
-    const reply = await client.askRole({ role: 'placement', ask: 'drain-forecast', input: { node }, reads: true })
+    const input = { node, ...awaited && { awaited: [...awaited] } }
+    const reply = await client.askRole({ role: 'placement', ask: 'drain-forecast', input, reads: true })
     // The other type of reply is a stream, which this ask never returns.
     return reply.type === 'reply' ? reply.reply.item.answer as unknown as DrainForecast : undefined
   } catch (error) {

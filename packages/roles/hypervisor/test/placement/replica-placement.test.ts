@@ -315,6 +315,8 @@ t.test('the forecast of a drain names the replicas that stop while their volumes
   await cluster.add('volume.data', volumeDefinition(16), 'a')
   await cluster.add('db', startedReplica(replicaOf(STATEFUL)), 'a')
   await cluster.add('web', WEB, 'a')
-  t.same(await cluster.role.ask('drain-forecast', { node: 'a' }, true),
-    { stranded: [], delayed: [], interrupted: ['db'], losses: ['interrupts the service web of shop while it moves'] })
+  t.same(await cluster.role.ask('drain-forecast', { node: 'a' }, true), {
+    stranded: [], delayed: [], interrupted: ['db'], losses: ['interrupts the service web of shop while it moves'],
+    awaited: [{ title: 'the service web of shop', guests: 1 }]
+  })
 })

@@ -17,7 +17,9 @@ export interface Extensions {
   readonly 'doctor': DoctorExtension
   readonly 'why': WhyExtension
   /** Tell what a drain would do to the guests of a node. Resolves with undefined if that is not known. */
-  readonly 'node drain': (context: Context, nodeId: string) => Promise<DrainForecast | undefined>
+  readonly 'node drain': (
+    context: Context, nodeId: string, awaited?: DrainForecast['awaited']
+  ) => Promise<DrainForecast | undefined>
   /** Wait until a drained node is ready to get work again. */
   readonly 'node drain --undo': (context: Context, nameOrId: string) => Promise<void>
   /** Tell what a running node stops when it leaves or is removed. */
@@ -73,7 +75,9 @@ export interface DrainForecast {
   readonly delayed?: DrainForecast['stranded']
   /** The guests that stop while they move. */
   readonly interrupted: readonly string[]
-  /** Guests of that sort which are on other nodes, and do not work yet. Absent if there are none. */
+  /** Their services, and how many guests each has. Absent if there are none. */
+  readonly awaited?: ReadonlyArray<{ readonly title: string, readonly guests: number }>
+  /** If the caller passes `awaited` of an earlier forecast: those services that do not work again yet. */
   readonly starting?: readonly string[]
   /** What the drain takes away, in lines for `announce`. */
   readonly losses?: readonly string[]

@@ -7,7 +7,7 @@ import * as z from 'zod'
 import { accelerationOf } from '../../shared/processors.ts'
 import { isGuest } from '../../shared/vm.ts'
 import { confirmFence, orderFence } from '../fencing/fencing.ts'
-import { forecastDrain } from '../losses/drain-forecast.ts'
+import { forecastDrain, LINES_MAX, stillStarting } from '../losses/drain-forecast.ts'
 import { capacityOf, scorers } from '../scheduler/scorers.ts'
 import { sizeText } from '../scheduler/scoring.ts'
 import { runcWarnings } from '../security-warnings.ts'
@@ -32,9 +32,12 @@ export const hypervisorAsks: Asks = {
       }
     })
   }, { reads: true }),
-  'drain-forecast': defineAsk(z.strictObject({ node: z.string().max(128) }), ({ node }, { view }) => {
+  'drain-forecast': defineAsk(z.strictObject({
+    node: z.string().max(128),
+    awaited: z.array(z.strictObject({ title: z.string().max(256), guests: z.int() })).max(LINES_MAX).optional()
+  }), ({ node, awaited }, { view }) => {
     const id = [...view.hosts.values()].find(({ name }) => name === node)?.id ?? node
-    return forecastDrain(id, view, scorers.present)
+    return { ...forecastDrain(id, view, scorers.present), ...awaited && { starting: stillStarting(awaited, view) } }
   }, { reads: true }),
   warnings: defineAsk(z.strictObject({}), (_, { view }) => runcWarnings(view), { reads: true })
 }

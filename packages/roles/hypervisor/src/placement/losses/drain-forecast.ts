@@ -16,11 +16,11 @@ import { standbyGroupOf, standbyGroups } from '../standbys/groups.ts'
 import { candidatesFor } from '../standbys/nodes.ts'
 import { leavesByStandby } from '../standbys/promotion.ts'
 import type { PlacementView } from '../view.ts'
-import { interruptions, stopsToMove } from './moves.ts'
+import { interruptions, serviceTitle, stopsToMove } from './moves.ts'
 
 interface Obstacle { readonly name: string, readonly reason: string }
 
-const LINES_MAX = 100
+export const LINES_MAX = 100
 
 /** Jobs, stopped replicas and those of global services end where they are, and a standby is made again. */
 const needsNode = (vm: Vm): boolean =>
@@ -45,14 +45,31 @@ export function forecastDrain (node: string, present: PlacementView, score: Scor
     }
   }
   const leaving = isReachable(node, view) ? here.filter(vm => !staying.has(vm)) : []
-  const starting = [...present.vms.values()]
-    .filter(vm => vm.parent !== node && stopsToMove(vm) && !hasStarted(vm, present)).map(({ name }) => name)
+  const stopping = new Set(leaving.filter(stopsToMove).map(serviceTitle))
+  const awaited = [...servicesIn(view)].filter(([title]) => stopping.has(title))
+    .map(([title, guests]) => ({ title, guests: guests.length }))
   return {
-    ...starting.length > 0 && { starting: starting.slice(0, LINES_MAX) },
+    ...awaited.length > 0 && { awaited: awaited.slice(0, LINES_MAX) },
     stranded: stranded.slice(0, LINES_MAX), delayed: delayed.slice(0, LINES_MAX),
     interrupted: leaving.filter(stopsToMove).map(({ name }) => name).sort().slice(0, LINES_MAX),
     losses: interruptions(leaving, view).slice(0, LINES_MAX)
   }
+}
+
+const servicesIn = ({ vms }: PlacementView): ReadonlyMap<string, readonly Vm[]> =>
+  Map.groupBy([...vms.values()].filter(stopsToMove), serviceTitle)
+
+/**
+ * The interrupted services that do not work again yet. It counts working guests, because a switchover removes a replica
+ * seconds before its successor exists.
+ */
+export function stillStarting (
+  awaited: ReadonlyArray<{ readonly title: string, readonly guests: number }>, view: PlacementView
+): readonly string[] {
+  const services = servicesIn(view)
+  return awaited
+    .filter(({ title, guests }) => (services.get(title) ?? []).filter(vm => hasStarted(vm, view)).length < guests)
+    .map(({ title }) => title)
 }
 
 function withDrain (node: string, view: PlacementView): PlacementView {

@@ -31,7 +31,8 @@ const onB = ({ rows }: Cluster): string[] => rows.filter(({ parent }) => parent 
 
 t.test('a drain and a move name the same interruption, and none for a virtual machine', async t => {
   const cluster = await running(t)
-  t.same(await forecastOf(cluster), { stranded: [], delayed: [], interrupted: ['db'], losses: [INTERRUPTS] })
+  const awaited = [{ title: 'the guest db', guests: 1 }]
+  t.same(await forecastOf(cluster), { awaited, stranded: [], delayed: [], interrupted: ['db'], losses: [INTERRUPTS] })
   t.same(await cluster.role.lossesOfAsk('vm-migrate', { names: ['db', 'machine'] }), [INTERRUPTS])
   t.same(await cluster.role.lossesOfAsk('vm-migrate', { names: ['db'], to: 'b' }), [])
 })
@@ -45,13 +46,15 @@ t.test('the forecast names a failing guest, which the drain does not move', asyn
   t.same(onB(cluster), ['db', 'volume.data'])
 })
 
-t.test('the forecast names a guest on another node only while it does not work', async t => {
+t.test('an interrupted service is awaited until it works, also while its guest does not exist', async t => {
   const cluster = await running(t)
+  const awaited = [{ title: 'the guest db', guests: 1 }, { title: 'the service db of shop', guests: 1 }]
+  const ask = () => cluster.role.ask('drain-forecast', { node: 'a', awaited })
   const empty = { stranded: [], delayed: [], interrupted: [], losses: [] }
-  t.strictSame(await cluster.role.ask('drain-forecast', { node: 'a' }), empty)
+  t.strictSame(await ask(), { ...empty, starting: ['the service db of shop'] })
   cluster.more['b'] = { [factName(cluster.vm('db').id)]: { state: 'restarting', install: 1 } }
   await settle(cluster)
-  t.strictSame(await cluster.role.ask('drain-forecast', { node: 'a' }), { ...empty, starting: ['db'] })
+  t.strictSame(await ask(), { ...empty, starting: ['the guest db', 'the service db of shop'] })
 })
 
 t.test('the forecast promises no move from an unreachable node', async t => {

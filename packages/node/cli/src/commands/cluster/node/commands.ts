@@ -294,7 +294,7 @@ export const nodeDrain = defineCommand({
       context.progress.failed(`no other node can hold ${stay.join(', ')}, so it stays on ${member.name}`)
     const left = options.detach ? [] : await waitForDataToMove(context, client, member.id, options['wait-guests'])
     for (const one of left) context.progress.failed(one)
-    if (!options.detach && left.length === 0) await waitForStarts(context, member.id, forecast?.interrupted ?? [])
+    if (!options.detach && left.length === 0) await waitForStarts(context, member.id, forecast?.awaited)
     return stay.length + left.length === 0 ? EXIT.ok : EXIT.partial
   }
 })

@@ -106,13 +106,13 @@ export async function waitForDataToMove (
 const START_MS = 60_000
 
 /** The interruption that a drain has announced ends only when the guests work on their new nodes. */
-export async function waitForStarts (context: Context, id: string, interrupted: readonly string[]): Promise<void> {
-  if (interrupted.length === 0) return
+export async function waitForStarts (context: Context, id: string, awaited: DrainForecast['awaited']): Promise<void> {
+  if (awaited === undefined) return
   const { progress, io: { stop } } = context
   const forecast = await ROLE_CLIENTS.soleExtensionOf('node drain')
   const end = performance.now() + START_MS
   for (let shown = ''; !stop.aborted; await pause(DATA_POLL_MS, stop)) {
-    const late = (await forecast(context, id))?.starting?.filter(name => interrupted.includes(name)) ?? []
+    const late = (await forecast(context, id, awaited))?.starting ?? []
     if (late.length === 0) return
     const names = printable(listNames(late))
     if (performance.now() >= end) return progress.hint(`note: these have moved, but do not work yet: ${names}`)
