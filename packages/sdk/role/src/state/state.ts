@@ -26,6 +26,10 @@ export interface MemberRow {
   readonly isStopped?: boolean | undefined
   /** Whether it waits for an admin's approval since `epoch bump --require-approval`. Give such a node nothing. */
   readonly isShutOut?: boolean | undefined
+  /** Whether it is behind NAT, so that only nodes behind the same router can dial it. Absent if it is not. */
+  readonly isBehindNat?: boolean | undefined
+  /** Behind NAT: the IP address of its router, as the leader sees it. */
+  readonly observedAddress?: string | undefined
   /** Whether it is the parent of resources that a role protects as `data`, such as guests. Absent if it is not. */
   readonly hasData?: boolean | undefined
   readonly tags?: Readonly<Record<string, string>> | undefined
