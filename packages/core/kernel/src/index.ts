@@ -1,13 +1,14 @@
 export { nextGrant, obstacleToHolding } from './assignments/role-assignment.ts'
 export { failureFact } from './assignments/role-failures.ts'
 export {
-  degradedReason, hasLostQuorum, isCaughtUp, isDegraded, shutOutReporter, unreachedLeader
+  degradedReason, hasLostQuorum, isCaughtUp, isDegraded, shutOutReporter, unreachedLeader, workingLeader
 } from './consensus/known-leader.ts'
 export { dissentingMember, returnedNodes } from './consensus/split-cluster.ts'
 export type { AppliedRow, Effect, Peer } from './effect.ts'
 export { errors } from './errors.ts'
 export type * from './input.ts'
 export { isRoleBlocked } from './join/readiness.ts'
+export { type BrokenLink, brokenLinks, cutOffFrom, linkFact } from './links/broken-links.ts'
 export { type FailureAge, failureAges } from './membership/failure-age.ts'
 export { frameError, stamp } from './membership/peer-authorization.ts'
 export { addressesOf } from './membership/peers.ts'

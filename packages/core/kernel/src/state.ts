@@ -131,6 +131,16 @@ interface FailureObservation extends FailureReports {
   readonly knownFailures: Map<NodeId, KnownFailure>
 }
 
+/** Whom this node reaches directly (links/contacts.ts). */
+interface Contacts {
+  /** When each member last sent a frame, or was connected anew. */
+  readonly heardAt: Map<NodeId, Ticks>
+  /** Since when a connection is missing, if one of its ends votes. */
+  readonly missedSince: Map<NodeId, Ticks>
+  /** The leader that another voter named last. */
+  reportedLeader: { readonly id: NodeId, readonly at: Ticks } | null
+}
+
 export interface Kernel {
   readonly self: NodeId
   /** From the log; before that, from the start options. */
@@ -179,6 +189,7 @@ export interface Kernel {
   knownPeers: KnownPeers | null
   /** Peers with an open connection. */
   readonly open: Set<NodeId>
+  readonly contacts: Contacts
   readonly conditions: Map<NodeId, { readonly condition: 'alive' | 'suspect' | 'unreachable', readonly since: Ticks }>
   /** Requests of local clients and of joining nodes, by our number. */
   readonly pendingRequests: Map<number, PendingRequest>

@@ -12,6 +12,8 @@ import { endDoubts } from './consensus/known-leader.ts'
 import type { Effect, Effects } from './effect.ts'
 import type { Input } from './input.ts'
 import { handleJoinFailure, handleJoinReply, joinTick } from './join/join-client.ts'
+import { linkFact, reportedMisses } from './links/broken-links.ts'
+import { noteContact, updateContact } from './links/contacts.ts'
 import { changeAddresses, handleAddresses, sendAddresses } from './membership/advertised-addresses.ts'
 import { stepFailureDetector } from './membership/failure-detector.ts'
 import { failureReportTick, handleReport, noteIncarnation } from './membership/failure-reports.ts'
@@ -24,6 +26,7 @@ import { recordAcknowledged, stopIfRestored } from './membership/restored-disk.t
 import type { AskMessage, SwimFrameMessage } from './message.ts'
 import { advance, idleTicks } from './next-deadline.ts'
 import { joinWatchTick } from './proposals/never-ready.ts'
+import { followThroughVoter } from './replication/cut-off-voter.ts'
 import {
   answerLeaderQuery, handleHelloReply, handleLeaderReply, handleVouched, helloTick, leaderQueryTick, noteLostPeer
 } from './replication/leader-discovery.ts'
@@ -144,6 +147,7 @@ function handleFrame (kernel: Kernel, input: Input & { type: 'frame' }, effects:
   // The sender does not know the new epoch yet, so its message does not count, but it is alive.
   if (refused === 'old-epoch') stepFailureDetector(kernel, { type: 'heard', peer: from }, effects)
   if (refused !== null) return countRefusedFrame(kernel, refused)
+  noteContact(kernel, from)
   stepFailureDetector(kernel, { type: 'heard', peer: from }, effects)
   handleMessage(kernel, input, effects)
 }
@@ -210,12 +214,18 @@ function handleAskMessage (kernel: Kernel, from: NodeId, message: AskMessage, ef
     case 'ask': return handlePeerRequest(kernel, from, message, effects)
     case 'answer': return handlePeerAnswer(kernel, from, message, effects)
     case 'where': return answerLeaderQuery(kernel, from, effects)
-    case 'here': return handleLeaderReply(kernel, from, message, effects)
+    case 'here':
+      handleLeaderReply(kernel, from, message, effects)
+      return followThroughVoter(kernel, from, message, effects)
   }
 }
 
 function handleOpened (kernel: Kernel, peer: NodeId, effects: Effects): void {
   kernel.open.add(peer)
+  noteContact(kernel, peer)
+  updateContact(kernel, peer)
+  // A voter that was only down must not seem to have broken links until the monitor's next check.
+  if (reportedMisses(kernel, kernel.self).includes(peer)) publish(kernel, HOST_FACTS, [linkFact(kernel)], effects)
   stepFailureDetector(kernel, { type: 'opened', peer }, effects)
   stepAllFeeds(kernel, { type: 'opened', peer }, effects)
   sendAddresses(kernel, peer, effects)
@@ -224,6 +234,7 @@ function handleOpened (kernel: Kernel, peer: NodeId, effects: Effects): void {
 
 function handleClosed (kernel: Kernel, peer: NodeId, effects: Effects): void {
   kernel.open.delete(peer)
+  updateContact(kernel, peer)
   noteLostPeer(kernel)
   markUnsent(kernel, peer)
   stepFailureDetector(kernel, { type: 'closed', peer }, effects)

@@ -12,6 +12,8 @@ import { errorOf } from '../errors.ts'
 import { removeAbandonedJoins } from '../join/abandoned-joins.ts'
 import { answerOverdueJoins } from '../join/join-admission.ts'
 import { endWaitingRequests } from '../join/waiting-requests.ts'
+import { pingQuietHolders } from '../links/contacts.ts'
+import { handOverIfCutOff } from '../links/leader-handover.ts'
 import { proposeMovedMembers } from '../membership/advertised-addresses.ts'
 import { removeFailedMembers } from '../membership/failed-member-removal.ts'
 import { reconcileVoters } from '../membership/voter-changes.ts'
@@ -51,9 +53,11 @@ export function reconcile (kernel: Kernel, effects: Effects): void {
   removeAbandonedJoins(kernel, effects)
   proposeMovedMembers(kernel, effects)
   proposeSuccession(kernel, effects)
+  pingQuietHolders(kernel, effects)
   reconcileRoles(kernel, effects)
   collectEndedTasks(kernel, effects)
   restorePostponedJobs(kernel, effects)
+  handOverIfCutOff(kernel, effects)
 }
 
 function expireTransfers (kernel: Kernel, effects: Effects): void {

@@ -1,8 +1,8 @@
 /**
  * Role assignment: gives roles with a limited number of holders to reachable members.
  *
- * Pure. Part of the reconcile loop. A holder keeps its role while it is reachable, is not draining and does not say
- * that the role keeps failing there, and also when no other member can take it over.
+ * Pure. Part of the reconcile loop. A holder keeps its role while it is reachable, has contact with the leader, is not
+ * draining and does not say that the role keeps failing there, and also when no other member can take it over.
  */
 import { type NodeId, ticks } from '@hivemind/base'
 import {
@@ -16,6 +16,7 @@ import {
   runsOn
 } from '@hivemind/control'
 import type { Effects } from '../effect.ts'
+import { CUT_OFF_TICKS, isConnected, ticksWithoutContact } from '../links/contacts.ts'
 import { proposeAsLeader } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
 import { failedFence } from './role-failures.ts'
@@ -29,14 +30,16 @@ const MOVES_MAX = 2
 export function reconcileRoles (kernel: Kernel, effects: Effects): void {
   const { control } = kernel
   if (control.roles.size === 0) return
+  const contactOf: ContactOf = member => isConnected(kernel, member) ? 'connected'
+    : ticksWithoutContact(kernel, member) < CUT_OFF_TICKS ? 'interrupted' : 'cut-off'
   for (const role of control.roles.values()) {
     if (kernel.tick < (kernel.grantRetryAt.get(role.id) ?? 0)) continue
-    const body = nextGrant(control, role, member => failedFence(kernel, role.id, member))
+    const body = nextGrant(control, role, member => failedFence(kernel, role.id, member), contactOf)
     if (body === null) continue
     kernel.grantRetryAt.set(role.id, ticks(kernel.tick + REPROPOSE_TICKS))
     const { replaces } = body
     const cause = replaces === '' ? role.changedIndex : lossOf(control, replaces)
-    proposeAsLeader(kernel, 'role-granted', body, String(cause), reasonOf(control, role, body), effects)
+    proposeAsLeader(kernel, 'role-granted', body, String(cause), reasonOf(control, role, body, contactOf), effects)
   }
 }
 
@@ -52,18 +55,21 @@ interface NextGrant {
 
 /** `failedFence` for one role. */
 type FailedOn = (member: NodeId) => number | null
+/** A member gets a role only while it is connected to the leader, and keeps it through an interruption. */
+type ContactOf = (member: NodeId) => 'connected' | 'interrupted' | 'cut-off'
 
 /** The next assignment of a role; null when it has enough working holders or no member can take it. */
-export function nextGrant (control: Control, role: Role, failedOn: FailedOn): NextGrant | null {
+export function nextGrant (control: Control, role: Role, failedOn: FailedOn, contactOf: ContactOf): NextGrant | null {
   if (role.holders === 0) return null
   const grants = grantsOf(control, role.id)
   const lost = grants.find(({ member }) => isUnreachable(control, member)) ??
     grants.find(({ member }) => isDraining(control, member)) ??
-    grants.find(({ member }) => !mayHold(control, role, member))
+    grants.find(({ member }) => !mayHold(control, role, member)) ??
+    grants.find(({ member }) => contactOf(member) === 'cut-off')
   const isFull = grants.length >= role.holders
   const failing = grants.find(({ member, fence }) => failedOn(member) === fence)
   if (isFull && lost === undefined && failing === undefined) return null
-  const candidates = candidatesFor(control, role, grants, failedOn)
+  const candidates = candidatesFor(control, role, grants, failedOn).filter(id => contactOf(id) === 'connected')
   const [member] = candidates
   if (member === undefined) return null
   const backingOff = candidates.filter(id => Boolean(failedOn(id)))
@@ -72,14 +78,19 @@ export function nextGrant (control: Control, role: Role, failedOn: FailedOn): Ne
   return { role: role.id, member, replaces, after: role.grantedIndex }
 }
 
-/** Why a member cannot be given a role, as the rest of a sentence; null if it can. */
+/**
+ * Why a member cannot be given a role, as the rest of a sentence; null if it can.
+ *
+ * @param cutOff - the members whose link to the leader is broken
+ */
 export function obstacleToHolding (
   control: Pick<Control, 'members' | 'failures' | 'roles' | 'voters' | 'settings' | 'epochs'>, role: Role,
-  member: NodeId
+  member: NodeId, cutOff: readonly NodeId[] = []
 ): string | null {
   if (!runsOn(control, role, member)) return 'is not among the nodes of the role'
   if (isUnreachable(control, member)) return 'is unreachable'
   if (isDraining(control, member)) return 'is draining'
+  if (cutOff.includes(member)) return 'does not reach the leader'
   return mayHold(control, role, member) ? null : 'is no voter, which this role needs'
 }
 
@@ -101,11 +112,12 @@ const lossOf = (control: Control, holder: NodeId): number | '' => isUnreachable(
   ? control.failures.get(holder)?.index ?? ''
   : control.members.get(holder)?.drainedIndex ?? ''
 
-function reasonOf (control: Control, role: Role, { member, replaces }: NextGrant): string {
+function reasonOf (control: Control, role: Role, { member, replaces }: NextGrant, contactOf: ContactOf): string {
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
   if (replaces === '') return `${nameOf(member)} is available`
   const problem = isUnreachable(control, replaces) ? 'is unreachable'
     : isDraining(control, replaces) ? 'is draining'
-      : mayHold(control, role, replaces) ? 'keeps failing to run the role' : 'may not hold the role any more'
+      : !mayHold(control, role, replaces) ? 'may not hold the role any more'
+        : contactOf(replaces) === 'cut-off' ? 'does not reach the leader' : 'keeps failing to run the role'
   return `${nameOf(replaces)} ${problem}; ${nameOf(member)} takes over`
 }

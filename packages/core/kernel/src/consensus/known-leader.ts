@@ -18,6 +18,20 @@ export function unreachedLeader (kernel: Kernel): string | null {
   return kernel.control.members.get(leader)?.name ?? leader
 }
 
+/** A voter without a leader asks the others twice a second. Their answer counts for 2 s. */
+const REPORT_TICKS = 100
+
+/** The leader that other voters follow, while this voter has none and no connection to it. */
+export function leaderOfOthers (kernel: Kernel): NodeId | null {
+  const { contacts: { reportedLeader: reported }, tick, leaderSeenAt, open, self } = kernel
+  // Right after a leader has failed, some voters still name it.
+  if (reported === null || reported.at - leaderSeenAt <= TIMES.electionWaitTicks) return null
+  return tick - reported.at > REPORT_TICKS || reported.id === self || open.has(reported.id) ? null : reported.id
+}
+
+/** The leader of the cluster, even if this node does not reach it. */
+export const workingLeader = (kernel: Kernel): NodeId | null => currentLeader(kernel) ?? leaderOfOthers(kernel)
+
 /** Whether there was no proof of a leader with a quorum for too long. */
 export const isDegraded = (kernel: Kernel): boolean =>
   kernel.phase === 'member' && kernel.tick - kernel.leaderSeenAt > TIMES.degradedTicks
@@ -64,6 +78,9 @@ export function degradedReason (kernel: Kernel): string {
     return `${kernel.name} is shut out, says ${reporter}: it was absent when a new epoch began, and waits until an ` +
       `admin runs on a voter: hivemind join-request approve ${kernel.name}`
   const { members, voters, outgoing } = kernel.control
+  const leader = leaderOfOthers(kernel)
+  if (leader !== null)
+    return `${kernel.name} does not reach the leader ${members.get(leader)?.name ?? leader}, which other voters follow`
   const missing = appliedVoters(kernel.control)
     .filter(id => id !== kernel.self && !kernel.open.has(id))
     .map(id => members.get(id)?.name ?? id)

@@ -6,6 +6,7 @@ import { membersOf } from '@hivemind/raft'
 import { observersOf } from '@hivemind/swim'
 import { appliedConfiguration } from '../consensus/applied-configuration.ts'
 import type { Effects, Peer } from '../effect.ts'
+import { updateContacts } from '../links/contacts.ts'
 import type { Kernel } from '../state.ts'
 import { updateFailureAges } from './failure-age.ts'
 import { updateProbeSet } from './failure-detector.ts'
@@ -55,6 +56,7 @@ export function addressesOf (
 export function updatePeers (kernel: Kernel, effects: Effects): void {
   kernel.name = kernel.control.members.get(kernel.self)?.name ?? kernel.name
   updateFailureAges(kernel)
+  updateContacts(kernel)
   updateProbeSet(kernel, effects)
   updateTopics(kernel)
   const peers = admittedPeers(kernel)

@@ -43,7 +43,7 @@ export function followTick (kernel: Kernel, effects: Effects): void {
   if (from !== null) startPull(kernel, from, 'follow', toIndex(0), effects)
 }
 
-function startPull (
+export function startPull (
   kernel: Kernel, from: NodeId, purpose: ActivePull['purpose'], through: Index, effects: Effects
 ): void {
   const id = kernel.nextPullId++

@@ -22,7 +22,7 @@ function grantsIn (minutes: number, nodes: string, broken: string, over: object 
   const grants: string[] = []
   for (let second = 1; second < minutes * 60; second++) {
     for (const update of agents) update(second * 1_000)
-    const { member } = nextGrant(control, role as unknown as Role, id => facts.get(id) ?? null) ?? {}
+    const { member } = nextGrant(control, role as unknown as Role, id => facts.get(id) ?? null, () => 'connected') ?? {}
     if (member === undefined) continue
     control.grants.clear()
     control.grants.set(`r/${member}`, { role: 'r', member, fence: index(second) } as never)
