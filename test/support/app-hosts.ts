@@ -13,6 +13,7 @@ import { skip as lacksNginx } from '../../packages/roles/nginx/test/nginx.ts'
 import { type Cleanup, runSystem, unavailable } from './cleanup.ts'
 import { type Agent, type CommandResult, expectOk, Fleet, until } from './fleet.ts'
 import { Network } from './host-network.ts'
+import type { Router } from './nat-router.ts'
 
 export const HOSTS = ['a', 'b', 'c'] as const
 const OWN = 'client'
@@ -31,15 +32,20 @@ export class AppHosts {
   /**
    * @param own - the host on which this process runs
    * @param hivemind - the program of another checkout
+   * @param routers - put some hosts behind NAT
    */
-  constructor (cleanup: Cleanup, own = OWN, hivemind?: string) {
-    this.network = new Network(cleanup, [...HOSTS, OWN], own)
+  constructor (cleanup: Cleanup, own = OWN, hivemind?: string, routers: readonly Router[] = []) {
+    this.network = new Network(cleanup, [...HOSTS, OWN], own, routers)
     this.fleet = new Fleet({}, name =>
       ({ address: this.network.address(name), prefix: this.network.prefix(name), ...hivemind && { hivemind } }))
     const storage = join(this.fleet.directory, 'storage')
     writeFileSync(`${storage}.conf`, `[storage]\ndriver = "vfs"\ngraphroot = "${storage}"\nrunroot = "${storage}-run"\n`)
     this.env = { CONTAINERS_STORAGE_CONF: `${storage}.conf` }
     cleanup.add(() => this.#end())
+  }
+
+  static behind (cleanup: Cleanup, routers: readonly Router[]): AppHosts {
+    return new AppHosts(cleanup, OWN, undefined, routers)
   }
 
   /** Addresses of the balancers. */

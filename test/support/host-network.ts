@@ -1,15 +1,19 @@
 /**
  * A network of hosts on this machine: one network namespace each, connected by a bridge, with links that can be cut in
- * one direction.
+ * one direction. Hosts can be behind routers with NAT.
  *
  * Creates network namespaces as root. The bridge has its own namespace, so the network of the machine is not touched. A
  * cut drops packets silently at the receiver.
  */
 import { type Cleanup, runSystem, unavailable } from './cleanup.ts'
+import { ROUTER_SETTINGS, type Router, routerRules } from './nat-router.ts'
 
 /** Addresses for benchmarks of networks (RFC 2544). */
 const NETWORK = '198.18.0'
 const PORT = 7400
+const FIRST_ROUTER = 101
+/** No device has this address, so packets that are sent to it vanish. */
+const NOWHERE = '02:00:00:00:00:ff'
 const OWN_NETWORK = 'TEST_OWN_NETWORK'
 
 /** @returns why there can be no such network here; false if there can */
@@ -42,23 +46,36 @@ export function createLan (): void {
     runSystem('ip', ...line.split(' '))
 }
 
+interface RunningRouter extends Router { readonly name: string, readonly subnet: string, ip: string }
+
 export class Network {
   readonly #hosts: readonly string[]
   readonly #prefix: string
+  readonly #routers: readonly RunningRouter[]
+  #nextRouterNumber = FIRST_ROUTER
 
   /** @param own - the host on which this process runs, after `enterOwnNetwork` */
-  constructor (cleanup: Cleanup, hosts: readonly string[], own?: string) {
+  constructor (cleanup: Cleanup, hosts: readonly string[], own?: string, routers: readonly Router[] = []) {
     if (own !== undefined && process.env[OWN_NETWORK] !== String(process.pid))
       throw new Error('this process is in the network of the machine: call enterOwnNetwork first')
     this.#hosts = hosts
     this.#prefix = `hm-${process.pid}`
-    const bridge = this.#space('bridge')
+    this.#routers = routers.map((router, at) =>
+      ({ subnet: `192.168.${at + 1}`, ...router, name: `router${at + 1}`, ip: this.#takeRouterIp() }))
     cleanup.add(() => this.#remove())
-    runSystem('ip', 'netns', 'add', bridge)
-    runSystem('ip', '-n', bridge, 'link', 'add', 'br0', 'type', 'bridge')
-    runSystem('ip', '-n', bridge, 'link', 'set', 'br0', 'up')
-    for (const host of hosts) this.#connect(bridge, host, host === own)
+    this.#addBridge('bridge')
+    for (const router of this.#routers) this.#addRouter(router)
+    for (const host of hosts) this.#addHost(host, host === own)
   }
+
+  /** The address of a host's own device. */
+  ip (host: string): string {
+    const { subnet = NETWORK, hosts = this.#hosts } = this.#routerOf(host) ?? {}
+    return `${subnet}.${hosts.indexOf(host) + 1}`
+  }
+
+  /** The address from which the packets of a host arrive in the public network. */
+  publicIp (host: string): string { return this.#routerOf(host)?.ip ?? this.ip(host) }
 
   /** Listen address of an agent on a host. */
   address (host: string): string { return `${this.ip(host)}:${PORT}` }
@@ -74,8 +91,9 @@ export class Network {
   /** Cut exactly these links, and restore all others. */
   cut (cuts: readonly Cut[]): void {
     for (const host of this.#hosts) {
-      const drops = cuts.filter(([, to]) => to === host).map(([from]) => `ip saddr ${this.ip(from)} drop`)
-      const rules = drops.map(drop => `add rule inet cuts arriving ${drop}`)
+      const sources = cuts.filter(([, to]) => to === host)
+        .map(([from]) => this.#routerOf(from) === this.#routerOf(host) ? this.ip(from) : this.publicIp(from))
+      const rules = sources.map(source => `add rule inet cuts arriving ip saddr ${source} drop`)
       const table = ['add table inet cuts', 'delete table inet cuts', 'add table inet cuts']
       const chain = 'add chain inet cuts arriving { type filter hook input priority 0; policy accept; }'
       runSystem(...this.prefix(host), 'nft', [...table, chain, ...rules].join('; '))
@@ -90,6 +108,18 @@ export class Network {
     this.configure(host, `route change ${NETWORK}.0/24 dev eth0 src ${this.ip(host)} rto_min 30s`)
   }
 
+  /** The router of a host gets a new public address. It forgets all flows, and packets to the old address vanish. */
+  renumberRouter (host: string): void {
+    const router = this.#routerOf(host)
+    if (router === undefined) throw new Error(`${host} is behind no router`)
+    const neighbours = this.#hosts.filter(other => this.#routerOf(other) === undefined)
+    for (const other of [...neighbours, ...this.#routers.map(({ name }) => name)])
+      this.configure(other, `neighbour replace ${router.ip} lladdr ${NOWHERE} dev eth0`)
+    this.configure(router.name, `address delete ${router.ip}/24 dev eth0`)
+    router.ip = this.#takeRouterIp()
+    this.#assignAddress(router.name, router.ip)
+  }
+
   processesOf (host: string): readonly number[] {
     return (runSystem('ip', 'netns', 'pids', this.#space(host)).match(/\d+/g) ?? []).map(Number)
   }
@@ -97,9 +127,9 @@ export class Network {
   /** Put a new machine in the place of a host, without its processes, devices and rules. */
   replaceHost (host: string): void {
     this.killProcesses([host])
-    runSystem('ip', '-n', this.#space('bridge'), 'link', 'delete', `to-${host}`)
+    this.configure(this.#bridgeOf(host), `link delete to-${host}`)
     runSystem('ip', 'netns', 'delete', this.#space(host))
-    this.#connect(this.#space('bridge'), host, false)
+    this.#addHost(host, false)
     for (const other of this.#hosts) this.configure(other, 'neighbour flush all')
   }
 
@@ -120,21 +150,54 @@ export class Network {
 
   #space (host: string): string { return `${this.#prefix}-${host}` }
 
-  ip (host: string): string { return `${NETWORK}.${this.#hosts.indexOf(host) + 1}` }
+  #routerOf (host: string): RunningRouter | undefined { return this.#routers.find(({ hosts }) => hosts.includes(host)) }
 
-  #connect (bridge: string, host: string, isOwn: boolean): void {
+  #bridgeOf (host: string): string { return this.#routerOf(host)?.name ?? 'bridge' }
+
+  #takeRouterIp (): string { return `${NETWORK}.${this.#nextRouterNumber++}` }
+
+  #addBridge (name: string): void {
+    runSystem('ip', 'netns', 'add', this.#space(name))
+    this.configure(name, 'link add br0 up type bridge')
+  }
+
+  #addRouter (router: RunningRouter): void {
+    const { name, subnet, ip } = router
+    this.#addBridge(name)
+    this.configure(name, `address add ${subnet}.254/24 dev br0`)
+    this.#connect(name, ip)
+    runSystem(...this.prefix(name), 'nft', routerRules(router, `${subnet}.1`))
+    const settings = Object.entries(ROUTER_SETTINGS).map(([file, value]) => `echo ${value} > /proc/sys/net/${file}`)
+    runSystem(...this.prefix(name), 'sh', '-ec', settings.join('\n'))
+  }
+
+  #addHost (host: string, isOwn: boolean): void {
     const space = this.#space(host)
     runSystem('ip', 'netns', ...isOwn ? ['attach', space, String(process.pid)] : ['add', space])
-    runSystem('ip', '-n', bridge, 'link', 'add', `to-${host}`, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', space)
-    runSystem('ip', '-n', bridge, 'link', 'set', `to-${host}`, 'master', 'br0', 'up')
-    runSystem('ip', '-n', space, 'address', 'add', `${this.ip(host)}/24`, 'dev', 'eth0')
-    runSystem('ip', '-n', space, 'link', 'set', 'lo', 'up')
-    runSystem('ip', '-n', space, 'link', 'set', 'eth0', 'up')
+    this.#connect(host, this.ip(host))
+  }
+
+  #connect (host: string, ip: string): void {
+    this.configure(this.#bridgeOf(host), `link add to-${host} type veth peer name eth0 netns ${this.#space(host)}`)
+    this.configure(this.#bridgeOf(host), `link set to-${host} master br0 up`)
+    for (const device of ['lo', 'eth0']) this.configure(host, `link set ${device} up`)
+    this.#assignAddress(host, ip)
+  }
+
+  /** Beside routers, a host has a default route, so that dialling a private address times out, as on the Internet. */
+  #assignAddress (host: string, ip: string): void {
+    this.configure(host, `address add ${ip}/24 dev eth0`)
+    if (this.#routers.length === 0) return
+    const router = this.#routerOf(host)
+    const gateway = `${router?.subnet ?? NETWORK}.254`
+    if (router === undefined) this.configure(host, `neighbour replace ${gateway} lladdr ${NOWHERE} dev eth0`)
+    this.configure(host, `route replace default via ${gateway}`)
   }
 
   #remove (): void {
     const there = runSystem('ip', 'netns', 'list')
-    for (const space of ['bridge', ...this.#hosts].map(host => this.#space(host)))
+    const names = ['bridge', ...this.#routers.map(({ name }) => name), ...this.#hosts]
+    for (const space of names.map(name => this.#space(name)))
       if (there.split('\n').some(line => line.split(' ')[0] === space)) runSystem('ip', 'netns', 'delete', space)
   }
 }
