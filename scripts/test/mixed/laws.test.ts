@@ -127,9 +127,21 @@ check(5, [act('a', 1), act('b', 2)], {
   kept: { 'the role returns': [act('a', 3)], 'a machine acts once after its suspension': [WAKE, act('a', 1)] }
 })
 
+const fault = (second: number, name = 'kill a'): Entry => at(second, { type: 'fault', name })
+const acted = (second: number): Entry => at(second, { type: 'act', node: 'b', fence: 2 })
+
+check(5, [fault(10, 'inbound a'), look(60, 'degraded'), look(62, 'degraded')], {
+  broken: { 'a one-way link leaves the role without a holder': [acted(12)], 'the successor comes late': [acted(56)] },
+  kept: {
+    'the role moves in time': [acted(40)],
+    'a second link has broken since': [fault(30, 'outbound b')],
+    'another fault may have ended the quorum': [fault(11)],
+    'the round of the one-way link is over': [settled(20)]
+  }
+})
+
 const typed = (second: number, line: string, code = 0, output = ''): Entry =>
   command(second, code, output, { line: `${line} # on b` })
-const fault = (second: number): Entry => at(second, { type: 'fault', name: 'kill a' })
 const WARNING = 'warning: this interrupts shop/db, which stops before it starts again'
 
 check(6, [settled(5)], {

@@ -64,6 +64,8 @@ function expectRecent (heardMs: number): void {
 export class Clients {
   /** Whether notices are recorded. The test of the channel comes before. */
   takesNotices = false
+  /** The leader that an agent has named last. */
+  leader = ''
   readonly #cluster: Cluster
   readonly #journal: Journal
   readonly #acts: number
@@ -179,7 +181,10 @@ export class Clients {
   async #look (node: string): Promise<void> {
     const [{ client }, startMs, limit] = [this.#cluster.machine(node), Date.now(), { deadlineMs: ANSWER_MS }]
     const seen = await Promise.all([client.call('status', {}, limit), client.call('problem-list', {}, limit)]).then(
-      ([{ item, meta }, { items }]) => ({ verdict: verdictOf(item, meta).state, problems: items }),
+      ([{ item, meta }, { items }]) => {
+        this.leader = item.leader?.name ?? this.leader
+        return { verdict: verdictOf(item, meta).state, problems: items }
+      },
       () => ({ verdict: null, problems: [] })
     )
     this.#journal.record({ type: 'look', node, startMs, ...seen })

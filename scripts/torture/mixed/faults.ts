@@ -1,18 +1,33 @@
 /** Begins and ends the faults of a mixed run. They touch only its own machines and its own folder. */
 import { existsSync, renameSync } from 'node:fs'
 import { runSystem } from '../../../test/support/cleanup.ts'
+import type { Cut } from '../../../test/support/host-network.ts'
 import type { Clients } from './clients.ts'
 import type { Cluster } from './cluster.ts'
 import type { Journal } from './journal.ts'
-import { type FaultName, NODES } from './steps.ts'
+import { type FaultName, isOneWay, NODES } from './steps.ts'
 
 const [HOUR_SECONDS, YEAR_SECONDS] = [3_600, 365 * 86_400]
 
-/** The packets that get lost between a node and the others. TCP passes a small MTU, as if a router clamped its MSS. */
+/** The packets that get lost on the links of a fault. TCP passes a small MTU, as if a router clamped its MSS. */
 const DROPPED: Partial<Record<FaultName, string>> =
-  { partition: '', udp: 'ip protocol udp', mtu: 'ip protocol udp ip length > 1300' }
+  { partition: '', inbound: '', outbound: '', udp: 'ip protocol udp', mtu: 'ip protocol udp ip length > 1300' }
 
-interface ActiveFault { readonly name: FaultName, readonly node: string, readonly end: () => unknown }
+interface ActiveFault {
+  readonly name: FaultName
+  readonly node: string
+  readonly links: readonly Cut[]
+  readonly end: () => unknown
+}
+
+/** A one-way fault hits the link to the leader, because leases and the log depend on that link. */
+function linksOf (name: FaultName, node: string, leader: string): readonly Cut[] {
+  const others = NODES.filter(other => other !== node)
+  const peer = others.find(other => other === leader) ?? others[0] ?? ''
+  if (name === 'inbound') return [[peer, node]]
+  if (name === 'outbound') return [[node, peer]]
+  return name in DROPPED ? others.flatMap(other => [[node, other], [other, node]]) : []
+}
 
 export class Faults {
   /** By the words of their steps. */
@@ -36,7 +51,9 @@ export class Faults {
   begin (key: string, name: FaultName, node: string): void {
     if (this.#active.has(key)) return
     this.#journal.record({ type: 'fault', name: `${name} ${node}` })
-    this.#active.set(key, { name, node, end: this.#strike(name, node) })
+    const links = linksOf(name, node, this.#clients.leader)
+    if (isOneWay(name)) this.#journal.note(`the packets from ${links.flat().join(' to ')} are lost`)
+    this.#active.set(key, { name, node, links, end: this.#strike(name, node) })
     this.#filterPackets()
   }
 
@@ -56,9 +73,8 @@ export class Faults {
   #filterPackets (): void {
     const { network } = this.#cluster
     for (const host of NODES) {
-      const drops = [...this.#active.values()].filter(({ name }) => name in DROPPED).flatMap(({ name, node }) =>
-        NODES.filter(peer => peer !== host && (node === host || node === peer))
-          .map(peer => `add rule ip path arriving iifname eth0 ip saddr ${network.ip(peer)} ${DROPPED[name]} drop`))
+      const drops = [...this.#active.values()].flatMap(({ name, links }) => links.filter(([, to]) => to === host)
+        .map(([from]) => `add rule ip path arriving iifname eth0 ip saddr ${network.ip(from)} ${DROPPED[name]} drop`))
       // At this priority, fragments are not yet put together.
       const chain = 'add chain ip path arriving { type filter hook prerouting priority -450; }'
       const script = ['add table ip path', chain, 'flush table ip path', ...drops].join('; ')

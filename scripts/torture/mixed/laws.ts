@@ -4,6 +4,7 @@
  */
 import { excusesOf } from './excuses.ts'
 import { deniesChange, type Entry, entriesOf, type Facts, type History, type SeenProblem, timeOf } from './history.ts'
+import { isOneWay } from './steps.ts'
 
 export interface Violation {
   readonly law: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 'calm'
@@ -14,11 +15,14 @@ export interface Violation {
 const ALARM_MS = 45_000
 /** When one cause follows another, its problem takes this long to appear (reference/evidence.md). */
 const NEXT_PROBLEM_MS = 15_000
+/** A role moves after 15 seconds without contact, and its successor waits for the old lease (how-to/roles.md). */
+const VACANCY_MS = 45_000
 export const RECOVERY_MS = 120_000
 
-export const violationsOf = (history: History): readonly Violation[] =>
-  [silentOutages, failedRecoveries, brokenPromises, silentLosses, doubleHolders, interruptions, openings, falseNotices]
-    .flatMap(law => [...law(history)])
+export const violationsOf = (history: History): readonly Violation[] => [
+  silentOutages, failedRecoveries, brokenPromises, silentLosses, doubleHolders, missingHolders, interruptions, openings,
+  falseNotices
+].flatMap(law => [...law(history)])
 
 const lookText = ({ node, verdict, problems }: Entry<'look'>): string => verdict === null
   ? `${node} does not answer`
@@ -185,6 +189,22 @@ function * doubleHolders (history: History): Iterable<Violation> {
     if (node === holder.node || isExcused || reported.has(fence)) continue
     reported.add(fence)
     yield { law: 5, atMs, text: `${node} acts under fence ${fence}, after ${holder.node} did under ${holder.fence}` }
+  }
+}
+
+/** Law 5: one-way links alone do not leave the role without a holder. Law 1 would be content with an alarm. */
+function * missingHolders (history: History): Iterable<Violation> {
+  let faults: string[] = []
+  let sinceMs = Infinity
+  for (const entry of history) {
+    const { type, atMs } = entry
+    if (faults.length > 0 && faults.every(isOneWay) && atMs - sinceMs >= VACANCY_MS) {
+      yield { law: 5, atMs, text: `the role has not acted since ${timeOf(sinceMs)}, after ${faults.join(' and ')}` }
+      sinceMs = Infinity
+    }
+    if (type === 'settled') faults = []
+    if (type === 'fault') faults.push(entry.name)
+    if (type === 'fault' || type === 'act') sinceMs = atMs
   }
 }
 

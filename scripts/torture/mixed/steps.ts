@@ -2,9 +2,16 @@
 import { draw, prng, type RandomSource } from '@hivemind/base'
 
 export const NODES = ['a', 'b', 'c'] as const
-export const FAULT_NAMES =
-  ['kill', 'freeze', 'power', 'partition', 'udp', 'mtu', 'flush', 'full', 'ahead', 'behind', 'repository'] as const
+/** These break one direction of one link, so even two of them leave a majority that is connected. */
+const ONE_WAY_FAULTS = ['inbound', 'outbound'] as const
+export const FAULT_NAMES = [
+  'kill', 'freeze', 'power', 'partition', ...ONE_WAY_FAULTS, 'udp', 'mtu', 'flush', 'full', 'ahead', 'behind',
+  'repository'
+] as const
 export type FaultName = typeof FAULT_NAMES[number]
+
+/** @param fault - its name, with or without its node */
+export const isOneWay = (fault: string): boolean => ONE_WAY_FAULTS.some(name => fault.startsWith(name))
 
 /** For each shipped role that is updated, a number that changes nothing for the clients. */
 export const SETTINGS: Readonly<Record<string, string>> =
@@ -90,6 +97,7 @@ const withEnding = (lines: readonly string[]): readonly string[] =>
 function drawFaultyRound (chance: RandomSource, names: readonly FaultName[]): readonly string[] {
   const drawFault = (): string => {
     const name = pick(chance, names)
+    if (isOneWay(name) && draw(chance, 2) === 0) return `${name} holder`
     return name === 'repository' ? name : `${name} ${pick(chance, NODES)}`
   }
   const faults = [...new Set(Array.from({ length: 1 + draw(chance, 2) }, drawFault))]
