@@ -30,6 +30,8 @@ export class ReportLog {
   /** When each agent was first seen stopped, until it reports again. */
   #stoppedAt: ReadonlyMap<string, number> = new Map()
   #updatedAt = 0
+  /** When the last pause of this node has ended. A step of its clock looks the same. */
+  #resumedAt = 0
 
   constructor (periodMs: number) { this.#periodMs = periodMs }
 
@@ -42,7 +44,9 @@ export class ReportLog {
     }
     const present = new Set(reports.map(({ node }) => node))
     for (const node of this.#arrivals.keys()) if (!present.has(node)) this.#arrivals.delete(node)
-    const before = now - this.#updatedAt > PAUSE_MS + this.#periodMs ? null : this.#heardAt
+    const wasPaused = now - this.#updatedAt > PAUSE_MS + this.#periodMs
+    if (wasPaused) this.#resumedAt = now
+    const before = wasPaused ? null : this.#heardAt
     this.#heardAt = new Map(nodes.map(({ name, reachable }) =>
       [name, reachable && present.has(name) ? now : before?.get(name) ?? now]))
     this.#stoppedAt = new Map(nodes
@@ -72,7 +76,7 @@ export class ReportLog {
   }
 
   statistic (node: string, now: number): Statistic {
-    const last = this.#arrivals.get(node)?.at ?? this.#startedAt ?? now
+    const last = Math.max(this.#arrivals.get(node)?.at ?? this.#startedAt ?? now, this.#resumedAt)
     const mayRestart = now < (this.#stoppedAt.get(node) ?? -Infinity) + RESTART_MS
     return this.current(node, now) ?? (now - last > MISSED_MAX * this.#periodMs && !mayRestart ? 'silent' : 'unknown')
   }
