@@ -19,10 +19,16 @@ interface Offset { ms: number, readonly since: number }
 /** The latest step of the clock. `used` when the new time is believed. */
 export interface ClockStep { readonly at: WallMs, readonly byMs: number, used: boolean }
 
-export interface SteadyClock { offset: Offset, other: Offset | null, lastStep: ClockStep | null }
+export interface SteadyClock {
+  offset: Offset
+  other: Offset | null
+  lastStep: ClockStep | null
+  readonly believedAfterMs: number
+}
 
-export const startClock = (wall: number, monotonic: number): SteadyClock =>
-  ({ offset: { ms: wall - monotonic, since: monotonic }, other: null, lastStep: null })
+/** @param believedAfterMs - shorter only in tests that let months pass */
+export const startClock = (wall: number, monotonic: number, believedAfterMs = BELIEVED_AFTER_MS): SteadyClock =>
+  ({ offset: { ms: wall - monotonic, since: monotonic }, other: null, lastStep: null, believedAfterMs })
 
 /** The present time. Both clocks are in milliseconds; a new `lastStep` is worth a log line. */
 export function readClock (clock: SteadyClock, wall: number, monotonic: number): WallMs {
@@ -40,7 +46,7 @@ export function readClock (clock: SteadyClock, wall: number, monotonic: number):
     clock.lastStep = { at: wholeMs(monotonic + clock.offset.ms), byMs: ms - clock.offset.ms, used: false }
   }
   const { offset } = clock
-  if (monotonic - other.since < Math.min(BELIEVED_AFTER_MS, other.since - offset.since))
+  if (monotonic - other.since < Math.min(clock.believedAfterMs, other.since - offset.since))
     return wholeMs(monotonic + offset.ms)
   believeStep(clock)
   return wallMs(wall)

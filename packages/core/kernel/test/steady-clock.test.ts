@@ -6,9 +6,9 @@ const [SECOND, MINUTE, HOUR, YEAR] = [1_000, 60_000, 3_600_000, 365 * 86_400_000
 const RIGHT = Date.UTC(2026, 0, 1)
 
 /** A node whose clock is `wrongByMs` off; the result is the error of its present time. */
-function node (wrongByMs = 0) {
+function node (wrongByMs = 0, believedAfterMs?: number) {
   let monotonic = 0
-  const clock = startClock(RIGHT + wrongByMs, 0)
+  const clock = startClock(RIGHT + wrongByMs, 0, believedAfterMs)
   const run = (forMs: number, offMs: number): number => {
     let error = 0
     for (const end = monotonic + forMs; monotonic < end;) {
@@ -30,6 +30,11 @@ t.test('a clock that is wrong for five seconds or minutes changes nothing', asyn
     t.equal(run(5 * MINUTE, off), 0)
     t.equal(run(SECOND, 0), 0)
   }
+})
+
+t.test('a test can shorten the wait', async t => {
+  const { run } = node(0, 3 * SECOND)
+  t.strictSame([run(HOUR, 0), run(3 * SECOND, YEAR), run(SECOND, YEAR)], [0, 0, YEAR])
 })
 
 t.test('a correction is followed after as long as the clock had been wrong, or ten minutes', async t => {

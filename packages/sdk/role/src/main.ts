@@ -74,7 +74,9 @@ class RoleMain {
       case 'rows': return this.#runner?.apply(message)
       case 'now': return this.#runner?.update(message)
       case 'again': return this.#runner?.again()
-      case 'clock': return followAgentClock(message.offsetMs)
+      case 'clock':
+        followAgentClock(message.offsetMs)
+        return this.#runner?.followClock()
       case 'lease': return this.#lease.renew(message.untilMs)
       case 'revoke': return void this.#revoke(message)
       case 'answer': return this.#answer(message)

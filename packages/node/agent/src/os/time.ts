@@ -6,10 +6,16 @@ import type { WallMs } from '@hivemind/base'
 import { believeStep, type ClockStep, readClock, startClock } from '@hivemind/kernel'
 import type { Logger } from './logging.ts'
 
+/** A test that lets months pass cannot wait ten minutes after each step of the clock. */
+function waitOfTestMs (): number | undefined {
+  const ms = Number(process.env['HIVEMIND_TEST_CLOCK_WAIT_MS'])
+  return ms > 0 ? ms : undefined
+}
+
 /** The wall clock as the kernel sees it (kernel/steady-clock.ts). Steps of the system clock are logged. */
 export class WallClock {
   readonly #log: Pick<Logger, 'warn'>
-  readonly #clock = startClock(Date.now(), performance.now())
+  readonly #clock = startClock(Date.now(), performance.now(), waitOfTestMs())
 
   constructor (log: Pick<Logger, 'warn'>) { this.#log = log }
 
@@ -38,6 +44,32 @@ export class WallClock {
       : 'the system clock stepped; jobs and log entries follow when the new time has lasted for up to ten minutes')
     return now
   }
+}
+
+/** Between two looks, a clock that only drifts moves far less against the monotonic one. */
+const STEP_MS_MIN = 1_000
+
+/**
+ * Timers count monotonic time, so whatever waits for a date must be told of steps. A suspension or a correction gives
+ * two of them: one of the system clock, and one when the agent's wall clock follows.
+ */
+export class StepWatch {
+  readonly #wallNow: () => number
+  #offsetsMs: readonly number[]
+
+  constructor (wallNow: () => number) {
+    this.#wallNow = wallNow
+    this.#offsetsMs = this.#readOffsets()
+  }
+
+  /** Whether one of the two clocks has stepped since the last call. */
+  takeStep (): boolean {
+    const before = this.#offsetsMs
+    this.#offsetsMs = this.#readOffsets()
+    return this.#offsetsMs.some((ms, at) => Math.abs(ms - (before[at] ?? ms)) >= STEP_MS_MIN)
+  }
+
+  #readOffsets (): readonly number[] { return [Date.now(), this.#wallNow()].map(ms => ms - performance.now()) }
 }
 
 /**

@@ -4,7 +4,6 @@
  */
 import { randomBytes } from 'node:crypto'
 import { type Context, type Problem, type RoleFact, steadyNow } from '@hivemind/role'
-import { clockLagMs } from '../clock-lag.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
 import { Clock } from './model/clock.ts'
@@ -15,8 +14,6 @@ import { problemsOf } from './problems.ts'
 type RolloutContext = Pick<Context<unknown, View>, 'view' | 'fence' | 'proposeAll' | 'again' | 'log' | 'report'>
 
 const RETRY_MS = 1_000
-/** The longest wait while the steady time may jump ahead, which makes scheduled runs due sooner. */
-const LAGGING_WAIT_MS = 5_000
 
 /** These errors mean that somebody has changed or removed the resource. A new view follows, so no retry is needed. */
 const OUTDATED: ReadonlySet<string> = new Set(['HIVE_RESOURCE_CHANGED', 'HIVE_RESOURCE_UNKNOWN'])
@@ -54,8 +51,7 @@ export class Reconciler {
     ])
     this.#fence = fence
     this.#clock = clock
-    const waitMs = clockLagMs() > 0 ? Math.min(clock.waitMs, LAGGING_WAIT_MS) : clock.waitMs
-    if (Number.isFinite(clock.waitMs)) again(Date.now() + Math.ceil(waitMs))
+    if (Number.isFinite(clock.waitMs)) again(Date.now() + Math.ceil(clock.waitMs))
     const phases = plans.flatMap(({ rollout: { application, phase } }) => application === undefined ? [] : phase)
     report(`${phases.length} applications, ${phases.filter(phase => phase !== 'done').length} in a rollout`)
     this.#isSettled = operationsOf(plans).length === 0 && !clock.hasTimers && phases.every(phase => phase === 'done')

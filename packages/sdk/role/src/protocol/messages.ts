@@ -151,7 +151,7 @@ export const fromAgent = z.discriminatedUnion('type', [
   /** A request to the role, which answers with `answered`. */
   askTerms.extend({ type: z.literal('ask'), id: index, ask: z.string().max(64), input: z.unknown() }),
   z.object({ type: z.literal('ping'), id: index }),
-  /** The agent's time (agent-clock.ts). It comes before `begin`, and whenever it has stepped or drifted. */
+  /** The agent's time (agent-clock.ts). It comes before `begin`, and when it drifts, or a clock has stepped. */
   z.object({ type: z.literal('clock'), offsetMs: z.number() }),
   /** Run an action, and answer `acted`. Only sent while the role works, for actions of its manifest. */
   origin.extend({ type: z.literal('act'), id: index, task: id, attempt: index.min(1), action: id, input: config }),

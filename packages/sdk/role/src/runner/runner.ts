@@ -133,6 +133,12 @@ export class Runner {
     this.#reconcileIfNeeded()
   }
 
+  /** A clock has stepped. Only the role knows from which clock it has computed its alarm, so it sets that anew. */
+  followClock (): void {
+    this.#timetable.followClock()
+    if (this.#alarm.atMs < Infinity || this.#reconciling !== null) this.again()
+  }
+
   #setView (value: unknown): void {
     this.#view = { value }
     this.#counts.newest++

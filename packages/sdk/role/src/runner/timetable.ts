@@ -8,7 +8,7 @@ import { sourceLocation } from '../source-location.ts'
 import type { RunnerEvent, RunnerHost } from './host.ts'
 import { type LastRuns, REPEATED_MS } from './last-runs.ts'
 
-/** A timer waits at most that long, so that it follows when the clock is set. */
+/** A timer waits at most that long, so that it also follows steps of the clock that are too small to be told. */
 const TIMER_MS_MAX = 60_000
 /** A run that is later than that was missed: the machine slept, or the clock was set. */
 const LATE_MS = 60_000
@@ -43,6 +43,9 @@ export class Timetable {
     })
   }
 
+  /** Let the schedules look at the clock now, because it has stepped. */
+  followClock (): void { for (const timer of this.#timers) timer.endPause() }
+
   get isRunning (): boolean { return this.#timers.some(timer => timer.isRunning) }
 
   /** Resolves when the signals are aborted and all runs have ended. Never rejects. */
@@ -73,6 +76,9 @@ class WakeUps {
     return !this.#signal.aborted
   }
 
+  /** End the wait for that moment early. */
+  end (dueMs: number): void { this.#waiting.get(dueMs)?.end() }
+
   #add (dueMs: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     const end = (): void => {
@@ -98,6 +104,8 @@ class Timer {
   readonly #work: TimedWork
   readonly #options: TimerOptions
   #problem: string | null | undefined
+  /** When the latest pause of a schedule ends. */
+  #pauseEndMs: number | null = null
   isRunning = false
 
   constructor (work: TimedWork, options: TimerOptions) {
@@ -110,6 +118,8 @@ class Timer {
     if ('ms' in when) await this.#runEvery(when.ms)
     else while (!await this.#attempt(async () => await this.#runScheduled(when))) await this.#pause(RETRY_MS)
   }
+
+  endPause (): void { if (this.#pauseEndMs !== null) this.#options.wakeUps.end(this.#pauseEndMs) }
 
   async #runEvery (ms: number): Promise<void> {
     const gridMs = Math.min(ms, GRID_MS)
@@ -170,8 +180,10 @@ class Timer {
     this.#options.emit({ type: 'ran', name: this.#work.name, problem, ...at === null ? {} : { at } })
   }
 
-  /** @returns false when the role was revoked */
-  async #pause (ms: number): Promise<boolean> { return await this.#options.wakeUps.at(performance.now() + ms) }
+  async #pause (ms: number): Promise<void> {
+    this.#pauseEndMs = performance.now() + ms
+    await this.#options.wakeUps.at(this.#pauseEndMs)
+  }
 }
 
 /** Calls a function at a time of the clock. If that is set back, it calls early, since the time may stem from it. */

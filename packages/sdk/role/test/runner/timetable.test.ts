@@ -20,7 +20,12 @@ function setClock (t: Test, startMs: number): void {
   t.intercept(Date, 'now', { value: () => startMs + real() - from })
 }
 
-interface Started { readonly events: RunnerEvent[], readonly stop: () => Promise<void>, readonly saved: number[] }
+interface Started {
+  readonly timetable: Timetable
+  readonly events: RunnerEvent[]
+  readonly stop: () => Promise<void>
+  readonly saved: number[]
+}
 
 function start (t: Test, work: readonly TimedWork[], lastRun = Date.now()): Started {
   const events: RunnerEvent[] = []
@@ -31,7 +36,7 @@ function start (t: Test, work: readonly TimedWork[], lastRun = Date.now()): Star
   timetable.start(() => CONTEXT, revoked.signal)
   const stop = async (): Promise<void> => { revoked.abort(); await timetable.ended }
   t.teardown(stop)
-  return { events, saved, stop }
+  return { timetable, events, saved, stop }
 }
 
 /** Resolves the promise of the n-th call. */
@@ -90,6 +95,18 @@ t.test('a missed run is made up for once, if the author wants it', async t => {
   await stop()
   t.equal(extra, 1, 'once for all the missed times')
   t.ok((saved[0] ?? 0) >= NOON + HOUR)
+})
+
+t.test('a schedule that a step of the clock has made due does not wait for its timer', async t => {
+  let now = NOON
+  t.intercept(Date, 'now', { value: () => now })
+  const work = timedWorkOf({}, { books: { cron: '@daily', catchUp: true, run () {} } })
+  const { timetable, saved } = start(t, work, NOON - 24 * HOUR)
+  while (saved.length === 0) await new Promise(setImmediate)
+  now += 24 * HOUR
+  timetable.followClock()
+  await new Promise(setImmediate)
+  t.strictSame(saved, [NOON, NOON + 24 * HOUR])
 })
 
 t.test('a run that was interrupted is not remembered', async t => {

@@ -269,6 +269,12 @@ export class RoleProcess {
     this.#sendClock()
   }
 
+  /** The role's alarm and schedules then look at the time again. */
+  tellClockStep (): void {
+    this.#clockOffsetMs = Infinity
+    this.#sendClock()
+  }
+
   #sendClock (): void {
     if (this.#options.now === undefined) return
     const offsetMs = clockOffsetOf(this.#options.now())

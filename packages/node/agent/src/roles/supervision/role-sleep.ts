@@ -33,8 +33,6 @@ export class RoleSleep {
   readonly #facts = new Map<string, string>()
   #disturbances = 0
   #quietSince = 0
-  /** By the system clock, like the time that the role names. */
-  #fellAsleepAt = 0
   #wakingSince = Infinity
   /** Requests and actions that have not ended. */
   #pending = 0
@@ -47,9 +45,7 @@ export class RoleSleep {
   get isDormant (): boolean { return this.#sleep !== null }
 
   get mustWake (): boolean {
-    if (this.#sleep?.disturbances !== this.#disturbances) return true
-    const isSetBack = Date.now() < this.#fellAsleepAt
-    return isSetBack || Date.now() >= this.#sleep.untilMs - LEAD_MS
+    return this.#sleep?.disturbances !== this.#disturbances || Date.now() >= this.#sleep.untilMs - LEAD_MS
   }
 
   get isStuck (): boolean { return this.isDormant && performance.now() - this.#wakingSince > STUCK_MS }
@@ -127,7 +123,6 @@ export class RoleSleep {
     if (untilMs - LEAD_MS - Date.now() < this.#quietMs) return
     this.#sleep = { ...consent, untilMs, disturbances, ended: Promise.withResolvers() }
     this.#wakingSince = Infinity
-    this.#fellAsleepAt = Date.now()
     fallAsleep()
   }
 

@@ -11,7 +11,7 @@ import {
   type ActionResult, type AskTerms, bootMs, type FromRole, type HeldRoleProgress, LIST_METRICS, LIST_PROBLEMS,
   OFFER_SLEEP, type ReleaseReason, VIEW_PROGRESS, viewProgress
 } from '@hivemind/role/protocol'
-import { RunningTime } from '../../os/time.ts'
+import { RunningTime, StepWatch } from '../../os/time.ts'
 import { LaunchPreparation } from '../code/role-sources.ts'
 import { LastChange } from '../convergence/last-change.ts'
 import { descriptionOf, versionProblem } from '../inspection/role-inspection.ts'
@@ -42,6 +42,7 @@ export class RoleSupervisor {
   #phase: Phase = 'off'
   #state = this.#newSender()
   readonly #sleep: RoleSleep
+  readonly #clocks: StepWatch
   #revision = 0
   #lastLines: readonly string[] = []
   #refused = ''
@@ -68,6 +69,7 @@ export class RoleSupervisor {
   constructor (options: RoleSupervisorOptions, desired: DesiredState) {
     this.#options = options
     this.#sleep = new RoleSleep(options.quietMs)
+    this.#clocks = new StepWatch(options.now)
     this.#messages = new RoleMessages(options, this.#calls, this.#actions)
     this.#launch = new LaunchPreparation({
       locate: options.locate, prepare: options.prepare,
@@ -86,6 +88,10 @@ export class RoleSupervisor {
       this.#lastChange.touch()
     }
     this.#desired = desired
+    if (this.#clocks.takeStep()) {
+      this.#sleep.disturb() // The role has computed the end of its sleep from the old time.
+      this.#process?.tellClockStep()
+    }
     this.#checkProgress()
     this.#reconcile()
   }

@@ -1,4 +1,5 @@
 /** A role that declares `sleep` has no process while it has nothing to do, and misses nothing. Real processes. */
+import { wallMs } from '@hivemind/base'
 import { LIST_METRICS, LIST_PROBLEMS } from '@hivemind/role/protocol'
 import t from 'tap'
 import type { Rows } from '../../../src/roles/process/state-updates.ts'
@@ -133,12 +134,33 @@ t.test('a change to a fact wakes the role, unless it ignores that field of that 
   t.ok(await wakes('other', { requests: 2, state: 'up' }))
 })
 
-t.test('a role wakes when the clock is set back', async t => {
-  let now = 3_600_000
-  t.capture(Date, 'now', () => now)
-  const sleep = declared()
-  await sleep.offer(consent(86_400_000), () => {})
-  t.notOk(sleep.mustWake)
-  now = 0
-  t.ok(sleep.mustWake)
+t.test("a role wakes when the system clock is set back, and when the agent's clock follows a step", async t => {
+  const [trueNow, offsetsMs] = [Date.now, { system: 0, agent: 0 }]
+  t.intercept(Date, 'now', { value: () => trueNow() + offsetsMs.system })
+  const { roles, grant, enable, lines } = makeNode({ quietMs: 50, now: () => wallMs(trueNow() + offsetsMs.agent) })
+  t.teardown(async () => await roles.stop())
+  enable(sleeper)
+  grant('sleeper', 7)
+  for (const [clock, naps] of [['system', 1], ['agent', 2]] as const) {
+    await until('its sleep', () => roles.localStatus('sleeper')?.asleep)
+    offsetsMs[clock] = -3_600_000
+    await t.resolves(until(`a start after the ${clock}'s step`, () => lines.includes(`sees a after ${naps} naps`)))
+  }
+})
+
+t.test('a role that is awake and waits for a date reconciles after a step', async t => {
+  const waiter = writeRole('waiter', `
+let calls = 0
+export const role = defineRole({
+  name: 'waiter', version: '1.2.0', holders: 'one', config: z.object({}), select: () => 0,
+  reconcile (_, { again, log }) { again(Date.now() + 86_400_000); log('info', 'call ' + ++calls) }
+})`)
+  let offsetMs = 0
+  const { roles, grant, enable, lines } = makeNode({ now: () => wallMs(Date.now() + offsetMs) })
+  t.teardown(async () => await roles.stop())
+  enable(role('waiter', waiter, { degraded: 'continue' }))
+  grant('waiter', 7)
+  await until('its first call', () => lines.includes('call 1'))
+  offsetMs = 86_400_000
+  await t.resolves(until('its second call', () => lines.includes('call 2')))
 })
