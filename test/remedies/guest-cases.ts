@@ -84,7 +84,9 @@ const ON_NODES = casesOf('hypervisor', [
     async compute (site) {
       const box = await vmOf(site, 'box')
       return [
-        ...tunnelProblems('a', { peer: { id: 'b', name: 'b' }, isEncrypted: false, passingBytes: 0 }, ['lan']),
+        ...tunnelProblems(
+          { name: 'a', networks: ['lan'] }, { name: 'b', networks: [] }, { isEncrypted: false, passingBytes: 0 }
+        ),
         firewallProblem('lan', 'a', 'inside'), repairProblem('a', ['the route of the network lan'], 0),
         ...driverProblems([box], { container: 'this node lacks runc' }, 'a'),
         impairedGuestProblem(box, 'a', 'it is frozen'), unconfinedGuestProblem(box, 'a', 'apparmor_parser is missing'),

@@ -28,6 +28,7 @@ export * from './guests/replacement.ts'
 export * from './guests/replica.ts'
 export * from './guests/replica-status.ts'
 export * from './guests/restore.ts'
+export * from './guests/tunnels.ts'
 export * from './kind.ts'
 export * from './life-cycle/permissions.ts'
 export {

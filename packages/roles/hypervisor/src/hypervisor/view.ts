@@ -42,7 +42,9 @@ export interface OtherNode {
 }
 
 /** Address of a hypervisor in a network of guests, and those at which other nodes reach it. */
-export interface NetworkNode extends NodeAddress { readonly hosts: readonly string[] }
+export interface NetworkNode extends NodeAddress, Pick<MemberRow, 'observedAddress'> {
+  readonly hosts: readonly string[]
+}
 
 export interface OrderedSnapshot extends ReleaseSnapshot { readonly id: string }
 
@@ -145,7 +147,7 @@ class ViewTracker implements StateTracker<View> {
       networks: validRows(rest, NETWORK_KIND, readNetwork),
       networkNodes: validRows(rest, NODE_ADDRESS_KIND, readNodeAddress)
         .filter(({ node }) => node === self.id || this.#members.get(node)?.isShutOut !== true)
-        .map(one => ({ ...one, hosts: addressesOf(this.#members.get(one.node) ?? { addresses: [] }) })),
+        .map(one => networkNode(one, this.#members.get(one.node))),
       images: validRows(rest, IMAGE_KIND, readImage),
       backupJobs: rest.filter(({ kind, parent }) => kind === BACKUP_JOB.name && parent === self.id),
       releaseSnapshots: snapshotsFor(self.id, rest),
@@ -175,6 +177,11 @@ class ViewTracker implements StateTracker<View> {
     this.#changed.clear()
     return next ?? here
   }
+}
+
+function networkNode (address: NodeAddress, member: MemberRow | undefined): NetworkNode {
+  const { addresses = [], observedAddress } = member ?? {}
+  return { ...address, hosts: addressesOf({ addresses }), ...observedAddress !== undefined && { observedAddress } }
 }
 
 function isHereOrIncoming (row: ResourceRow, self: string): boolean {

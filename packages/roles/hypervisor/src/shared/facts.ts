@@ -84,7 +84,7 @@ export const guestFact = z.object({
 })
 export type GuestFact = z.output<typeof guestFact>
 
-/** Topic with the facts `node`, which is what a node offers to guests, and `routes` (`nodeRoutes`). */
+/** Topic with the facts `node` (what a node offers to guests), `routes` (`nodeRoutes`), `tunnels` (`nodeTunnels`). */
 export const HYPERVISORS = GUEST_TOPICS.hypervisors
 
 export const hypervisorFact = z.object({

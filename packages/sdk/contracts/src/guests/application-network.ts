@@ -77,6 +77,7 @@ export interface NetworkHost {
   readonly name: string
   readonly features?: readonly string[] | undefined
   readonly routes?: readonly string[] | undefined
+  readonly observedAddress?: string | undefined
 }
 
 const NAMES_SHOWN = 4
@@ -97,6 +98,9 @@ export function newNetworkLosses (name: string, definition: Definition, hosts: r
     losses.push(`keeps ${namesOf(lacking)} out of the encrypted network ${name} until wireguard-tools is installed there`)
   else if (lacking.length > 0 && isolated === true)
     losses.push(`makes the network ${name} without encryption for good; first install wireguard-tools on ${namesOf(lacking)}`)
+  const hidden = hosts.filter(({ observedAddress }) => observedAddress !== undefined)
+  if (encrypted !== true && new Set(hosts.map(({ observedAddress }) => observedAddress)).size > 1)
+    losses.push(`cuts ${namesOf(hidden)} off in the network ${name}, because only encrypted networks cross NAT`)
   return losses
 }
 

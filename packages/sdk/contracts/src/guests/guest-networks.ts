@@ -17,8 +17,12 @@ const namedGuest = z.object({
 })
 export type NamedGuest = z.output<typeof namedGuest>
 
-/** `publicKey` is that of WireGuard, in Base64. */
-const node = z.object({ publicKey: z.string().regex(/^[A-Za-z0-9+/]{43}=$/).optional() })
+const node = z.object({
+  /** That of WireGuard, in Base64. */
+  publicKey: z.string().regex(/^[A-Za-z0-9+/]{43}=$/).optional(),
+  /** By the id of a peer behind NAT: the port from which its tunnel arrives, if its router has changed that. */
+  observedPorts: z.record(z.string(), z.int().min(1).max(65_535)).optional()
+})
 
 export interface GuestNetworksReport extends z.output<typeof node> { readonly guests: readonly NamedGuest[] }
 

@@ -6,6 +6,7 @@ import { type TestResult, testResult } from '../retest.ts'
 import type { Topic } from '../topic.ts'
 import { architectureName } from './architecture.ts'
 import type { GuestRow } from './replacement.ts'
+import { nodeTunnels } from './tunnels.ts'
 
 /** `guests` has a fact for each guest, under its ID in lower case. `hypervisors` has the one fact `node`. */
 export const GUEST_TOPICS = { guests: 'guests', hypervisors: 'hypervisors' } as const
@@ -29,7 +30,7 @@ export const NODE_ROUTES_MAX = 256
 export const nodeRoutes = z.array(z.cidrv4()).max(NODE_ROUTES_MAX).optional().catch(undefined)
 
 const offer = z.object({
-  routes: nodeRoutes,
+  routes: nodeRoutes, tunnels: nodeTunnels,
   node: z.object({
     drivers: z.array(z.string()), features: z.array(z.string()).default([]), memoryMiB: z.int().optional(),
     architecture: architectureName.optional()

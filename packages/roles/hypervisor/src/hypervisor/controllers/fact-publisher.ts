@@ -63,7 +63,7 @@ export class FactPublisher {
         [PROBES_FACT]: networks.watch.answering, ...volumes.facts(), ...guests.moves(lookup.snapshotting)
       })
       publish(GUESTS, { ...guests.facts(), ...adoptionFacts(guests.all) })
-      offer.followKeptDisks(context())
+      offer.followNode(context())
       observe({ ...guests.observations(), ...keptData(guests.all, self.id) })
       networks.publish()
     } catch (error) { log('error', `cannot tell others about guests: ${(error as Error).message}`) }

@@ -12,6 +12,7 @@ import { type Declared, declared, readVm } from '../../shared/vm.ts'
 import type { LookupSources } from '../guests/lookup.ts'
 import { type NetworkState, NodeNetworks } from '../networks/node-networks.ts'
 import { offeredPorts, readNodePorts } from '../networks/node-ports.ts'
+import { nodesBesideNat } from '../networks/node-tunnel.ts'
 import {
   type KnownGuest,
   namedGuests,
@@ -56,6 +57,7 @@ export class GuestNetworks {
       cluster: this.#sources.firstCluster?.(cluster.id) ?? cluster.id,
       self: self.id, networks, hasResolvers: net.isUpgraded, forwards: this.#forwards.forwards,
       networkNodes: networkNodes.map(one => ({ ...one, publicKey: net.reports.get(one.node)?.publicKey })),
+      besideNat: nodesBesideNat(net),
       names: () => nameRecords(view, self), dns: () => chosenServers(view), applications: () => applicationsHere(view)
     }
   }
@@ -162,7 +164,8 @@ export class GuestNetworks {
     const context = this.#sources.context()
     if (!context.view.net.isUpgraded) return
     const guests = this.present
-    publishFacts(context, GUEST_NETWORKS, { guests: namedGuests(guests), publicKey: this.node.publicKey })
+    const { publicKey, tunnel: { observedPorts } } = this.node
+    publishFacts(context, GUEST_NETWORKS, { guests: namedGuests(guests), publicKey, observedPorts })
     const isDying = (id: string): boolean => !context.view.vms.has(id) && this.#sources.guests()?.get(id) !== undefined
     this.#offered = withDyingWriters(guests, this.#offered, isDying)
     context.publish(SERVICES, serviceFacts(this.#offered))

@@ -6,6 +6,7 @@
  */
 import { randomInt } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
+import { hasOnlyIpv6 } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { contains } from '../../shared/network.ts'
 import { contains as covers } from '../../shared/subnet.ts'
@@ -15,8 +16,10 @@ import type { LocalNetwork } from '../networks/plan.ts'
 import { Drops } from '../networks/watch/drops.ts'
 import { Echo } from '../networks/watch/echo.ts'
 import { type NetworkEvent, networkMonitors } from '../networks/watch/events.ts'
-import { type Path, PathProbes } from '../networks/watch/paths.ts'
-import { firewallProblem, foreignRouteProblem, repairProblem, tunnelProblems } from '../networks/watch/problems.ts'
+import { type BrokenPath, PATHS_PER_ROUND, type Path, PathProbes } from '../networks/watch/paths.ts'
+import {
+  firewallProblem, foreignRouteProblem, ipv6Problem, repairProblem, tunnelProblems
+} from '../networks/watch/problems.ts'
 import { foreignRoutes, type Route, routesOf } from '../networks/watch/routes.ts'
 
 export const WATCH_MS = 5_000
@@ -41,6 +44,8 @@ export class NetworkWatch {
   /** What is known to be missing, and waits for a repair. */
   #lost = new Set<string>()
   #hasEvents = false
+  /** Whether probes ask for other endpoints of the tunnel, or have something to publish. */
+  #hasTunnelNews = false
   /** By this node's address in the network. */
   readonly #echoes = new Map<string, Echo>()
   readonly #probes = new PathProbes(randomInt(2 ** 16))
@@ -98,9 +103,9 @@ export class NetworkWatch {
   async round (): Promise<void> {
     this.#routes = this.#node.local.length === 0 ? [] : routesOf(process.pid) ?? []
     this.follow()
-    this.#record(this.#node.resumePrograms(this.#probes.hasFailures))
+    this.#record(this.#node.resumePrograms(this.#probes.hasFailures || this.#node.tunnel.probes.hasFailures))
     if (this.#node.hasLostResolver) this.#notice('devices')
-    await Promise.all([this.#probes.round(this.#paths()), this.#countDrops()])
+    await Promise.all([this.#probes.round(this.#paths()), this.#probeThroughNat(), this.#countDrops()])
   }
 
   /** Repair what is missing, and report that. @param isThorough - apply everything again even if nothing is */
@@ -109,27 +114,65 @@ export class NetworkWatch {
     // If the node cannot be inspected, it cannot be repaired either, and the repair reports why.
     const found = this.#node.local.length === 0 ? null : await this.#node.inspect().catch(() => null)
     const lost = [...this.#lost, ...found?.losses ?? []]
-    if (this.#signal.aborted || !(isThorough || lost.length > 0 || found?.isOutdated === true)) return
+    const isOutdated = this.#hasTunnelNews || found?.isOutdated === true
+    if (this.#signal.aborted || !(isThorough || lost.length > 0 || isOutdated)) return
+    this.#hasTunnelNews = false
     this.#lost = new Set()
     if (await this.#sources.repair()) this.#record(lost)
     else this.#lost = new Set([...lost, ...this.#lost])
   }
 
   problems (): readonly Problem[] {
-    const { self, view: { net } } = this.#sources.context()
-    const usedOn = (...nodes: readonly string[]): readonly LocalNetwork[] => {
-      const addresses = nodes.flatMap(id => net.reports.get(id)?.guests ?? []).flatMap(guest => guest.addresses)
-      return this.#node.local.filter(({ network }) => addresses.some(address => contains(network, address)))
-    }
+    const { self } = this.#sources.context()
     const { restored, since, untilMs } = this.#repairs
     return [
       ...this.#node.local.flatMap(one => this.#routeProblem(one) ?? []),
-      ...this.#probes.broken.flatMap(path => tunnelProblems(self.name, path, usedOn(self.id, path.peer.id)
-        .filter(({ tunnel }) => (tunnel !== '') === path.isEncrypted).map(({ network }) => network.name))),
+      ...this.#brokenPaths().flatMap(path => this.#pathProblems(path)), ...this.#ipv6Problems(),
       ...this.#drops.blocked.flatMap(flow =>
-        usedOn(self.id).map(({ network }) => firewallProblem(network.name, self.name, flow))),
+        this.#usedOn(self.id).map(({ network }) => firewallProblem(network.name, self.name, flow))),
       ...performance.now() < untilMs ? [repairProblem(self.name, restored, since)] : []
     ]
+  }
+
+  /** The networks in which a node has guests. */
+  #usedOn (node: string): readonly LocalNetwork[] {
+    const addresses = this.#sources.context().view.net.reports.get(node)?.guests.flatMap(one => one.addresses) ?? []
+    return this.#node.local.filter(({ network }) => addresses.some(address => contains(network, address)))
+  }
+
+  #brokenPaths (): readonly BrokenPath[] {
+    const { degraded, view: { others } } = this.#sources.context()
+    const failing = degraded ? [] : others.filter(({ id }) => this.#node.tunnel.probes.stateOf(id) === 'failing')
+    return [
+      ...this.#probes.broken,
+      ...failing.slice(0, PATHS_PER_ROUND).map(peer => ({ peer, isEncrypted: true, passingBytes: 0 }))
+    ]
+  }
+
+  #pathProblems (path: BrokenPath): readonly Problem[] {
+    const { self, view: { net } } = this.#sources.context()
+    const endOf = ({ id, name }: Path['peer']) => ({
+      name, observedAddress: net.members.find(member => member.id === id)?.observedAddress,
+      networks: this.#usedOn(id).filter(({ tunnel }) => (tunnel !== '') === path.isEncrypted)
+        .map(({ network }) => network.name)
+    })
+    return tunnelProblems(endOf(self), endOf(path.peer), path)
+  }
+
+  get #withoutIpv4 (): ReadonlySet<string> {
+    return new Set(this.#sources.context().view.net.members.filter(hasOnlyIpv6).map(({ id }) => id))
+  }
+
+  #ipv6Problems (): readonly Problem[] {
+    const { self, view: { others } } = this.#sources.context()
+    if (others.length === 0 || !this.#withoutIpv4.has(self.id)) return []
+    return this.#node.local.map(({ network }) => ipv6Problem(network.name, self.name))
+  }
+
+  async #probeThroughNat (): Promise<void> {
+    if (!await this.#node.tunnel.probe()) return
+    this.#hasTunnelNews = true
+    this.#notice('devices')
   }
 
   /** Whether a foreign route covers one of these addresses of a network. */
@@ -148,15 +191,18 @@ export class NetworkWatch {
 
   /** Without a quorum the log cannot record that a peer has died, so its silence says nothing about the path. */
   #paths (): readonly Path[] {
-    const { degraded, view: { others, networkNodes } } = this.#sources.context()
-    if (degraded || this.#echoes.size === 0) return []
-    const peers = new Map(others.filter(({ reachable }) => reachable).map(peer => [peer.id, peer]))
+    const { self, degraded, view: { others, networkNodes } } = this.#sources.context()
+    const withoutIpv4 = this.#withoutIpv4
+    if (degraded || this.#echoes.size === 0 || withoutIpv4.has(self.id)) return []
+    const peers = new Map(others.filter(one => one.reachable && !withoutIpv4.has(one.id)).map(one => [one.id, one]))
     const networks = new Map(this.#node.local.map(one => [one.network.id, one]))
     const paths = new Map<string, Path>()
     for (const { node, network, address } of networkNodes) {
       const [peer, local] = [peers.get(node), networks.get(network)]
       const echo = this.#echoes.get(local?.address ?? '')
       if (local === undefined || echo?.state !== 'listening' || peer?.answering?.includes(address) !== true) continue
+      // Through NAT, only a tunnel that has come about is probed for the size of its packets.
+      if (local.tunnel !== '' && (this.#node.tunnel.probes.stateOf(node) ?? 'working') !== 'working') continue
       paths.set(node + local.tunnel, { peer, echo, address, mtu: local.mtu, isEncrypted: local.tunnel !== '' })
     }
     return [...paths.values()]

@@ -1,7 +1,8 @@
 /** The *offer* tells `placement` what this node has for guests. */
 
 import { availableParallelism, totalmem } from 'node:os'
-import { goArchitecture } from '@hivemind/contracts'
+import { isDeepStrictEqual } from 'node:util'
+import { goArchitecture, type NodeTunnels } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { replicaFeatures } from '../../compat.ts'
 import { HYPERVISORS, type HypervisorFact, storageProblemKey } from '../../shared/facts.ts'
@@ -42,6 +43,7 @@ export class Offer {
   #storageProblems: ReadonlyMap<string, string> = new Map()
   #keptCount = 0
   #runsReplicas = false
+  #tunnels: NodeTunnels
 
   constructor (node: OfferSources) { this.#node = node }
 
@@ -54,9 +56,11 @@ export class Offer {
     if (isUpgradeNews || runsReplicas(view) !== this.#runsReplicas) this.publish(context)
   }
 
-  /** Publish again if the number of kept disks has changed. */
-  followKeptDisks (context: Context<Config, View>): void {
-    if (countKept(this.#node.workers(), this.#node.view()) !== this.#keptCount) this.publish(context)
+  /** Publish again if the number of kept disks has changed, or the tunnels that work. */
+  followNode (context: Context<Config, View>): void {
+    const { workers, view, networks } = this.#node
+    const hasSameTunnels = isDeepStrictEqual(networks.node.tunnel.probes.fact, this.#tunnels)
+    if (!hasSameTunnels || countKept(workers(), view()) !== this.#keptCount) this.publish(context)
   }
 
   publish ({ config, publish }: Context<Config, View>): void {
@@ -65,6 +69,7 @@ export class Offer {
     this.#storageProblems = failures
     this.#keptCount = countKept(workers(), view())
     this.#runsReplicas = runsReplicas(view())
+    this.#tunnels = networks.node.tunnel.probes.fact
     const replicas = replicaFeatures(view().net.isUpgraded)
     const offer: HypervisorFact = {
       cpus: availableParallelism(),
@@ -81,6 +86,7 @@ export class Offer {
       keepRemovedDays: config.keepRemovedDays, keptDisks: this.#keptCount, runsReplicas: this.#runsReplicas,
       images: [...images.announced(OFFERED_IMAGES_MAX)], receipts: [...images.receipts]
     }
-    publish(HYPERVISORS, { node: offer, routes: routedSubnets(routesOf(process.pid) ?? []) })
+    const routes = routedSubnets(routesOf(process.pid) ?? [])
+    publish(HYPERVISORS, { node: offer, routes, ...this.#tunnels && { tunnels: this.#tunnels } })
   }
 }

@@ -6,6 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { type ProgramError, run as runProgram } from '@hivemind/system'
 import * as z from 'zod'
 import { numberOf } from '../../shared/subnet.ts'
+import { routesOf } from './watch/routes.ts'
 
 const linkList = z.array(z.looseObject({
   ifindex: z.int(), ifname: z.string(), mtu: z.int(), address: z.string().optional(), master: z.string().optional(),
@@ -18,7 +19,7 @@ const linkList = z.array(z.looseObject({
   }).optional(),
   addr_info: z.array(z.looseObject({ local: z.string().default(''), prefixlen: z.int() })).default([])
 }))
-export type Link = z.output<typeof linkList>[number]
+export type Link = z.output<typeof linkList>[number] & { readonly hasDefaultRoute?: boolean }
 export type Links = ReadonlyMap<string, Link>
 
 const COMMAND_MS = 10_000
@@ -46,7 +47,8 @@ function explain (program: Program, { code, stderr, message }: ProgramError): st
 
 export async function listLinks (): Promise<Links> {
   const links = linkList.parse(JSON.parse(await run('ip', ['-json', '-details', 'address', 'show'])))
-  return new Map(links.map(link => [link.ifname, link]))
+  const outward = routesOf(process.pid)?.find(({ prefix }) => prefix === 0)?.device
+  return new Map(links.map(link => [link.ifname, { ...link, hasDefaultRoute: link.ifname === outward }]))
 }
 
 /** Run commands of ip(8) as one batch, which stops at the first failure. */

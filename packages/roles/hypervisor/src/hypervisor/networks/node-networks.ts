@@ -22,8 +22,9 @@ import {
 } from './links.ts'
 import { cardDevices, isGuestPort, nodePrefix, otherPorts, portsOf } from './names.ts'
 import { deleteNodeRules, nodeRules, ownerName } from './node-rules.ts'
+import { NodeTunnel, type TunnelNode } from './node-tunnel.ts'
 import {
-  type ConnectedTunnel, GATEWAY_MAC, type LocalNetwork, localNetworks, overlapProblem, planCard, planNetwork,
+  GATEWAY_MAC, type LocalNetwork, localNetworks, overlapProblem, planCard, planNetwork,
   planRemoval, underlayOf
 } from './plan.ts'
 import type { Forward } from './published-ports.ts'
@@ -31,7 +32,7 @@ import { type Resolver, Resolvers } from './resolver/resolvers.ts'
 import {
   type Applications, type ChosenServers, GUEST_ZONE, hostsFile, type NameRecord, type Scope, scopesOf
 } from './resolver/scopes.ts'
-import { connectPeers, openTunnel, tunnelProcesses } from './tunnel.ts'
+import { tunnelProcesses } from './tunnel.ts'
 import { cardFailure, damageOf, type HostNetwork, planReconnection } from './watch/damage.ts'
 
 /** What `NodeNetworks` has to know of the cluster. */
@@ -41,6 +42,8 @@ export interface NetworkState {
   readonly networks: readonly Network[]
   /** The nodes in the networks, with their keys for WireGuard, as far as these are known. */
   readonly networkNodes: ReadonlyArray<NetworkNode & { readonly publicKey?: string | undefined }>
+  /** The nodes that need the tunnel because of NAT, whatever their networks are. */
+  readonly besideNat?: readonly TunnelNode[]
   /** False while a guest may move to a node of a release without resolvers. */
   readonly hasResolvers: boolean
   readonly names: () => readonly NameRecord[]
@@ -74,9 +77,7 @@ export class NodeNetworks {
   #appliedRules = ''
   readonly #resolvers = new Resolvers()
   readonly forwarding = new Forwarding()
-  #tunnel: ConnectedTunnel | null = null
-  /** Why there is no tunnel although a network needs one. */
-  #tunnelFailure: string | null = null
+  readonly tunnel = new NodeTunnel()
   #local: readonly LocalNetwork[] = []
   /** The devices as they were seen last. */
   #links: Links = new Map()
@@ -88,7 +89,9 @@ export class NodeNetworks {
   constructor (state: () => NetworkState) { this.#state = state }
 
   /** The key of this node's tunnel, if it has one. */
-  get publicKey (): string | undefined { return this.#tunnel?.publicKey }
+  get publicKey (): string | undefined { return this.tunnel.device?.publicKey }
+
+  tunnelAddressOf (node: string): string | undefined { return this.tunnel.addressOf(node) }
 
   /** The networks that were set up last. */
   get local (): readonly LocalNetwork[] { return this.#local }
@@ -97,7 +100,7 @@ export class NodeNetworks {
 
   /** What does not work, by the name of the network. */
   get failures (): ReadonlyMap<string, string> {
-    const why = this.#tunnelFailure
+    const why = this.tunnel.failure
     return new Map([
       ...[...this.#resolvers.failures].map(([{ networks }, failure]) => [networks[0].name, failure] as const),
       ...why === null ? [] : this.#state().networks.filter(one => one.encrypted).map(({ name }) => [name, why] as const)
@@ -142,7 +145,7 @@ export class NodeNetworks {
    * @returns their names
    */
   resumePrograms (isTunnelSuspect: boolean): readonly string[] {
-    const tunnel = isTunnelSuspect || this.#tunnelFailure !== null ? this.#tunnel : null
+    const tunnel = isTunnelSuspect || this.tunnel.failure !== null ? this.tunnel.device : null
     const stopped = [
       ...this.#resolvers.running.map(one => ({ pid: one.pid, title: resolverTitle(one) })),
       ...tunnel === null ? [] : tunnelProcesses(tunnel).map(pid => ({ pid, title: 'the program wireguard-go' }))
@@ -176,12 +179,12 @@ export class NodeNetworks {
       if (isRepair) this.#applied = ''
       if (!isRepair && this.#applied === this.#stateKey) return this.#resolvers.updateHosts(this.#hostsFiles())
       const { links, local } = await this.#reconcileDevices()
-      const { cluster } = this.#state()
+      const { cluster, networks } = this.#state()
       const ports = guestPorts(cluster, links)
       // A restart of the node's firewall often removes all rules, including those of running guests.
       if (isRepair && local.length + ports.length > 0) await applyNftScript(replaceGuestRules(cluster, ports))
       // Guests of an encrypted network stay connected to their bridge when the tunnel fails.
-      if (isRepair && local.length === 0 && this.#tunnelFailure !== null)
+      if (isRepair && local.length === 0 && this.tunnel.failure !== null && networks.some(one => one.encrypted))
         await applyNftScript(networkRules(cluster, local))
       await this.#applyResolversAndPorts(local, links, isRepair)
       if (local.length === 0) return
@@ -282,8 +285,8 @@ export class NodeNetworks {
   }
 
   get #stateKey (): string {
-    const { networks, networkNodes, hasResolvers, forwards } = this.#state()
-    return JSON.stringify([networks, networkNodes, hasResolvers, forwards])
+    const { networks, networkNodes, besideNat, hasResolvers, forwards } = this.#state()
+    return JSON.stringify([networks, networkNodes, besideNat, hasResolvers, forwards])
   }
 
   /**
@@ -298,7 +301,7 @@ export class NodeNetworks {
       const needsTunnel = !isLeaving && await this.#connectTunnel()
       const links = await listLinks()
       const node = { cluster, self, nameServers: getServers() }
-      const local = isLeaving ? [] : localNetworks(node, networks, networkNodes, links, this.#tunnel)
+      const local = isLeaving ? [] : localNetworks(node, networks, networkNodes, links, this.tunnel.device)
       const removal = planRemoval(cluster, local, links, needsTunnel)
       const commands = [...removal, ...local.flatMap(network => planNetwork(network, links))]
       if (commands.length === 0) {
@@ -325,27 +328,11 @@ export class NodeNetworks {
     }
   }
 
-  /** A failure affects only the encrypted networks. @returns whether this node has an address in one of them */
+  /** @returns whether this node needs the tunnel */
   async #connectTunnel (): Promise<boolean> {
-    const { cluster, self, networks, networkNodes } = this.#state()
+    const { cluster, self, networks, networkNodes, besideNat = [] } = this.#state()
     const members = networkNodes.filter(one => networks.some(({ id, encrypted }) => id === one.network && encrypted))
-    const own = members.find(({ node }) => node === self)
-    const links: Links = own === undefined ? new Map() : await listLinks()
-    try {
-      if (own === undefined) this.#tunnel = null
-      else {
-        const { mtu, hostsOf } = underlayOf(own, links)
-        const tunnel = await openTunnel(cluster, mtu, links)
-        const peers = members.flatMap(one => hostsOf(one).map(host => ({ host, publicKey: one.publicKey })))
-        this.#tunnel = { ...tunnel, peers: await connectPeers(tunnel, peers) }
-      }
-      this.#tunnelFailure = null
-    } catch (error) {
-      // A tunnel that is up stays in use. Without it, its guests would lose their resolver and their gateway.
-      if (links.get(this.#tunnel?.device ?? '')?.flags.includes('UP') !== true) this.#tunnel = null
-      this.#tunnelFailure = `it cannot be encrypted: ${(error as Error).message}`
-    }
-    return own !== undefined
+    return await this.tunnel.connect(cluster, self, [...members, ...besideNat])
   }
 
   /**
@@ -391,7 +378,7 @@ export class NodeNetworks {
     }
     const found = local.find(one => one.network.id === network.id)
     if (found !== undefined) return { network, bridge: found.devices.bridge, mtu: found.mtu }
-    if (network.encrypted && this.#tunnelFailure !== null) throw new Error(`network ${name}: ${this.#tunnelFailure}`)
+    if (network.encrypted && this.tunnel.failure !== null) throw new Error(`network ${name}: ${this.tunnel.failure}`)
     const problem = overlapProblem(network, links, getServers())
     throw new Error(problem ?? `this node has no address in the network ${name} yet`)
   }

@@ -1,5 +1,6 @@
 /** What has to change on this node so that it is in the networks of the cluster. Pure. */
 import { createHash } from 'node:crypto'
+import { haveDifferentRouters } from '@hivemind/contracts'
 import { ipFamily } from '@hivemind/role'
 import { VXLAN_PORT } from '../../shared/exposure.ts'
 import { isVxlan, type Network, resolverAddress } from '../../shared/network.ts'
@@ -12,7 +13,7 @@ import {
   type CardDevices, clusterPrefix, isGatewayDevice, isGuestPort, isManagedDevice, isTunnel, type NetworkDevices,
   networkDevices, networkPart
 } from './names.ts'
-import type { Tunnel } from './tunnel.ts'
+import type { ConnectedPeer, Tunnel } from './tunnel.ts'
 
 /** Ethernet, IPv4, UDP and VXLAN headers. */
 export const VXLAN_HEADER = 50
@@ -42,18 +43,26 @@ export interface LocalNetwork {
 
 interface Node { readonly cluster: string, readonly self: string, readonly nameServers: readonly string[] }
 
-/** A tunnel with the addresses of the other nodes in it, by their hosts. */
-export interface ConnectedTunnel extends Tunnel { readonly peers: ReadonlyMap<string, string> }
+/** A tunnel with the other nodes in it, by their ids. */
+export interface ConnectedTunnel extends Tunnel { readonly peers: ReadonlyMap<string, ConnectedPeer> }
+
+type Located = Pick<NetworkNode, 'hosts' | 'observedAddress'>
+
+/** The MTU of a node whose address is on a router, as with 1:1 NAT. Jumbo frames would end at that router. */
+const outwardMtu = (links: Links): number =>
+  Math.min(USUAL_MTU, [...links.values()].find(({ hasDefaultRoute }) => hasDefaultRoute)?.mtu ?? USUAL_MTU)
 
 /** How this node reaches the others. */
-export function underlayOf (own: NetworkNode, links: Links) {
+export function underlayOf (own: Located, links: Links) {
   const mtus = new Map([...links.values()].flatMap(({ mtu, addr_info: rows }) => rows.map(({ local }) => [local, mtu])))
   const isHere = (host: string): boolean => host.startsWith('127.') || mtus.has(host)
   const local = own.hosts.find(host => ipFamily(host) === 4 && mtus.has(host) && !host.startsWith('127.')) ?? ''
   return {
-    local, isHere, mtu: Math.min(mtus.get(local) ?? USUAL_MTU, 9_000),
-    /** The IPv4 address of another node; none if it shares this network namespace. */
-    hostsOf: ({ hosts }: NetworkNode): readonly string[] =>
+    local, mtu: Math.min(mtus.get(local) ?? (own.hosts.some(isHere) ? USUAL_MTU : outwardMtu(links)), 9_000),
+    /** Nodes behind different routers may have the same private address. */
+    sharesNamespace: (other: Located): boolean => other.hosts.some(isHere) && !haveDifferentRouters(own, other),
+    /** The IPv4 address of another node; none if this node has that address. */
+    hostsOf: ({ hosts }: Located): readonly string[] =>
       hosts.filter(host => ipFamily(host) === 4).slice(0, 1).filter(host => !isHere(host))
   }
 }
@@ -67,18 +76,18 @@ export function localNetworks (
     const members = nodes.filter(one => one.network === network.id)
     const own = members.find(({ node }) => node === self)
     if (own === undefined || !isVxlan(network) || overlapProblem(network, links, nameServers) !== null) return []
-    const { local, mtu, isHere, hostsOf } = underlayOf(own, links)
-    const hosts = members.flatMap(hostsOf)
+    const { local, mtu, sharesNamespace, hostsOf } = underlayOf(own, links)
+    const hosts = members.filter(one => one !== own).flatMap(hostsOf)
     const membership = {
       network, address: own.address, devices: networkDevices(cluster, network.id),
       mac: `02${createHash('sha256').update(own.id).digest('hex').slice(0, 10).replace(/../g, ':$&')}`,
-      addresses: members.filter(one => one === own || one.hosts.some(isHere)).map(({ address }) => address)
+      addresses: members.filter(one => one === own || sharesNamespace(one)).map(({ address }) => address)
     }
     if (network.encrypted !== true)
       return [{ ...membership, local, tunnel: '', mtu: mtu - VXLAN_HEADER, hosts: new Set(hosts) }]
     return tunnel === null ? [] : [{
       ...membership, local: tunnel.address, tunnel: tunnel.device, mtu: tunnel.mtu - TUNNELED_VXLAN_HEADER,
-      hosts: new Set(hosts.flatMap(host => tunnel.peers.get(host) ?? []))
+      hosts: new Set(members.flatMap(({ node }) => tunnel.peers.get(node)?.address ?? []))
     }]
   })
 }

@@ -3,21 +3,21 @@
  *
  * Inside, nodes have link-local IPv6 addresses. Linux sends a VXLAN with such an address only through its device, takes
  * its packets only from there, and deletes it with that device. So no failure leads to clear text, whatever the
- * firewall does. The private key is only in the device: a new device has a new one.
+ * firewall does. The private key is kept only in the device: a new device has a new one.
  */
-import { createHash } from 'node:crypto'
 import { readlinkSync } from 'node:fs'
 import { commandLineOf, findProgram, type ProgramError, processIds, run } from '@hivemind/system'
 import { changeLinks, enableIpv6, type Links } from './links.ts'
 import { tunnelDevice } from './names.ts'
+import { addressOf, type DevicePeer, planPeers, type TunnelPeer, WIREGUARD_PORT } from './peers.ts'
 
-/** The UDP port between hypervisors. */
-export const WIREGUARD_PORT = 7_457
 /** IPv4, UDP and WireGuard headers. */
 export const WIREGUARD_HEADER = 60
 const IPV6_MTU_MIN = 1_280
 const COMMAND_MS = 10_000
-const NO_KEY = '(none)'
+const NONE = '(none)'
+/** WireGuard uses the keys of a handshake for at most this long. */
+const SESSION_SECONDS = 180
 
 /** This node's end. `address` is inside of the tunnel. */
 export interface Tunnel {
@@ -27,17 +27,8 @@ export interface Tunnel {
   readonly mtu: number
 }
 
-/** Another node. Its key is unknown while its role does not run. */
-export interface TunnelPeer { readonly host: string, readonly publicKey: string | undefined }
-
-/**
- * A node's address is derived from its key, so it needs no assignment. No group has a leading zero, which the kernel
- * would omit.
- */
-function addressOf (publicKey: string): string {
-  const hash = createHash('sha256').update(publicKey).digest()
-  return `fe80::${[0, 2, 4, 6].map(at => (hash.readUInt16BE(at) | 0x1000).toString(16)).join(':')}`
-}
+/** Another node's address inside of the tunnel, and the endpoint that the device had for it. */
+export interface ConnectedPeer { readonly address: string, readonly endpoint: string | undefined }
 
 const wg = async (...given: readonly string[]): Promise<string> =>
   (await run('wg', given, { timeoutMs: COMMAND_MS })).stdout.trim()
@@ -90,35 +81,31 @@ export const tunnelProcesses = ({ device }: Tunnel): readonly number[] => proces
 
 async function ensureKey (device: string): Promise<string> {
   const present = await wg('show', device, 'public-key')
-  if (present !== NO_KEY && present !== '') return present
+  if (present !== NONE && present !== '') return present
   await run('sh', ['-c', 'wg genkey | wg set "$0" private-key /dev/stdin', device], { timeoutMs: COMMAND_MS })
   return await wg('show', device, 'public-key')
 }
 
-/**
- * Make exactly these nodes the peers. A node whose key is unknown keeps its last key, because its guests still run.
- *
- * @returns their addresses inside of the tunnel, by host
- */
+/** A line of `wg show DEVICE dump` after the first. */
+function readPeer (fields: readonly string[]): DevicePeer {
+  const [publicKey = '', , endpoint, allowedIps = '', handshakeAt, , , keepalive] = fields
+  return {
+    publicKey, endpoint: endpoint === NONE ? undefined : endpoint, allowedIps: allowedIps.split(','),
+    hasSession: Date.now() / 1_000 - Number(handshakeAt) < SESSION_SECONDS, keepaliveSeconds: Number(keepalive) || 0
+  }
+}
+
+/** Make exactly these nodes the peers. @returns those that have a key, by their ids */
 export async function connectPeers (
-  { device }: Tunnel, peers: readonly TunnelPeer[]
-): Promise<ReadonlyMap<string, string>> {
-  const rows = (await wg('show', device, 'endpoints')).split('\n').filter(line => line !== '')
-  const present = new Map(rows.map(line => line.split('\t'))
-    .map(([key = '', endpoint = '']) => [key, endpoint.split(':')[0]]))
-  const keys = new Map(peers.flatMap(({ host, publicKey }) => {
-    const key = publicKey ?? [...present].find(([, known]) => known === host)?.[0]
-    return key === undefined ? [] : [[key, host] as const]
-  }))
-  const changes = [
-    ...[...present.keys()].filter(key => !keys.has(key)).flatMap(key => ['peer', key, 'remove']),
-    ...[...keys].filter(([key, host]) => present.get(key) !== host).flatMap(([key, host]) =>
-      ['peer', key, 'endpoint', `${host}:${WIREGUARD_PORT}`, 'allowed-ips', `${addressOf(key)}/128`])
-  ]
-  const listens = await wg('show', device, 'listen-port') === String(WIREGUARD_PORT)
-  if (!listens) await listen(device)
+  { device }: Tunnel, peers: readonly TunnelPeer[], isBehindNat: boolean
+): Promise<ReadonlyMap<string, ConnectedPeer>> {
+  const [[, , port] = [], ...rows] = (await wg('show', device, 'dump')).split('\n').map(line => line.split('\t'))
+  const present = rows.map(readPeer)
+  const { changes, keys } = planPeers(peers, present, isBehindNat)
+  if (port !== String(WIREGUARD_PORT)) await listen(device)
   if (changes.length > 0) await wg('set', device, ...changes)
-  return new Map([...keys].map(([key, host]) => [host, addressOf(key)]))
+  const endpoints = new Map(present.map(({ publicKey, endpoint }) => [publicKey, endpoint]))
+  return new Map([...keys].map(([node, key]) => [node, { address: addressOf(key), endpoint: endpoints.get(key) }]))
 }
 
 async function listen (device: string): Promise<void> {

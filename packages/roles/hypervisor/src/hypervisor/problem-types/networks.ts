@@ -1,17 +1,44 @@
 /** The types of problems of the guests' networks. Pure. */
-import { defineProblem, type Step, step } from '@hivemind/role'
+import { defineProblem, hivemind, type Step, step } from '@hivemind/role'
 
 export interface OfNetwork { readonly network: string, readonly node: string }
 export interface ForeignRoutes { readonly routes: ReadonlyArray<{ readonly text: string }>, readonly isInUse: boolean }
 
 export interface BrokenTunnel {
   readonly ends: readonly string[]
+  /** The ends whose NAT is in the way. */
+  readonly behindNat: readonly string[]
+  readonly isEncrypted: boolean
   readonly port: number
   /** The MTU that works between its ends; null if no packet passes. */
   readonly mtu: number | null
 }
 
-function tunnelRemedy ({ ends, port, mtu }: BrokenTunnel): readonly Step[] {
+function tunnelCause ({ ends, behindNat, isEncrypted, port, mtu }: BrokenTunnel): string {
+  const tunnel = `the tunnel between ${ends.join(' and ')}`
+  if (mtu !== null) return `${tunnel} loses large packets, so large answers hang; an MTU of ${mtu} works between them`
+  const silence = `no packet passes ${tunnel} on UDP port ${port}`
+  if (behindNat.length === 0) return `${silence}, although both nodes are up`
+  const nat = `${silence}: ${behindNat.length > 1 ? 'both are' : `${behindNat[0]} is`} behind NAT`
+  if (!isEncrypted) return `${nat}, which only encrypted networks cross`
+  return `${nat}, and ${behindNat.length > 1 ? 'their routers allow no direct path' : 'gets no answer'}`
+}
+
+function natRemedy ({ ends, behindNat, isEncrypted, port }: BrokenTunnel): readonly Step[] {
+  if (!isEncrypted)
+    return [step('Move the guests to an encrypted network: ', hivemind`network add NAME SUBNET --encrypted`)]
+  const open = ends.find(end => !behindNat.includes(end))
+  return [
+    step(open === undefined
+      ? `Forward UDP port ${port} to one of the two nodes on its router.`
+      : `Open UDP port ${port} of ${open} for the router of ${behindNat[0]}, and let that router send to it.`),
+    step('Until then, new guests are placed only where they do not need this tunnel.')
+  ]
+}
+
+function tunnelRemedy (tunnel: BrokenTunnel): readonly Step[] {
+  const { ends, behindNat, port, mtu } = tunnel
+  if (behindNat.length > 0) return natRemedy(tunnel)
   const both = ends.join(' and ')
   return mtu === null
     ? [
@@ -61,15 +88,12 @@ export const networkProblemTypes = {
   'tunnel-fails': defineProblem({
     about: ['tunnel'],
     meaning: 'No packets, or only small ones, pass between two hypervisors.',
-    advice: 'Open the named port in the firewalls between them, or [give their network devices the named ' +
-      'MTU](../how-to/nodes.md#use-a-vpn-or-a-private-network).',
-    cause: ({ ends, port, mtu }: BrokenTunnel & { isInUse: boolean }) => mtu === null
-      ? `no packet passes the tunnel between ${ends.join(' and ')} on UDP port ${port}, although both nodes are up`
-      : `the tunnel between ${ends.join(' and ')} loses large packets, so large answers hang; ` +
-        `an MTU of ${mtu} works between them`,
+    advice: 'Open the named port in the firewalls between them, forward it on a router with NAT, or [give their ' +
+      'network devices the named MTU](../how-to/nodes.md#use-a-vpn-or-a-private-network).',
+    cause: (tunnel: BrokenTunnel & { isInUse: boolean }) => tunnelCause(tunnel),
     remedy: tunnelRemedy,
     severity: {
-      rule: 'critical if either node has a guest that could use it, otherwise warning',
+      rule: 'critical if a guest may need it, otherwise warning',
       of: ({ isInUse }) => isInUse ? 'critical' : 'warning'
     }
   }),

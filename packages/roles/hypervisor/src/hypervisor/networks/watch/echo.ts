@@ -23,7 +23,17 @@ export interface EchoOptions {
   readonly onListening: () => void
 }
 
+/** Whether a peer's kernel answers, by refusing a connection. It also does while the peer's role hangs. */
+export async function reachesKernel (host: string): Promise<boolean> {
+  const socket = connect({ host, port: PROBE_PORT, timeout: ANSWER_MS })
+  return await new Promise<boolean>(resolve => {
+    socket.on('connect', () => resolve(true)).on('timeout', () => setImmediate(resolve, false))
+      .on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNREFUSED'))
+  }).finally(() => socket.destroy())
+}
+
 export class Echo {
+  readonly reachesKernel = reachesKernel
   readonly #options: EchoOptions
   readonly #socket = createSocket('udp4').unref()
   readonly #waiting = new Map<number, (mtu: number) => void>()
@@ -58,15 +68,6 @@ export class Echo {
       clearTimeout(timer)
       this.#waiting.delete(id)
     })
-  }
-
-  /** Whether the peer's kernel answers, by refusing a connection. It also does while the peer's role hangs. */
-  async reachesKernel (host: string): Promise<boolean> {
-    const socket = connect({ host, port: PROBE_PORT, timeout: ANSWER_MS })
-    return await new Promise<boolean>(resolve => {
-      socket.on('connect', () => resolve(true)).on('timeout', () => resolve(false))
-        .on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNREFUSED'))
-    }).finally(() => socket.destroy())
   }
 
   #receive (packet: Buffer, { address, port }: RemoteInfo): void {
