@@ -3,7 +3,9 @@
  *
  * Pure. Only what has changed is read again, because there may be thousands of guests.
  */
-import { isLeaving, MACHINE, nodeRoutes, pickFields, readRows } from '@hivemind/contracts'
+import {
+  isLeaving, MACHINE, type NodeTunnels, nodeRoutes, nodeTunnels, pickFields, readRows
+} from '@hivemind/contracts'
 import type { AskContext, Context, FeedRow, MemberRow, ResourceRow, StateChanges, StateTracker } from '@hivemind/role'
 import { GUESTS, type GuestFact, guestFact, HYPERVISORS, type HypervisorFact, hypervisorFact } from '../shared/facts.ts'
 import { FENCE_KIND, type Fence, readFence } from '../shared/fence.ts'
@@ -18,7 +20,7 @@ import type { Config } from './config.ts'
 const MACHINE_STATE = pickFields(MACHINE, 'state')
 
 /** A node with the role `hypervisor`. */
-export interface Host {
+export interface Host extends Partial<Pick<MemberRow, 'addresses' | 'observedAddress'>> {
   readonly id: string
   readonly name: string
   readonly reachable: boolean
@@ -32,6 +34,7 @@ export interface Host {
   readonly offer: HypervisorFact | null
   /** The networks that it has routes to, apart from those of guests. */
   readonly routes?: readonly string[] | undefined
+  readonly tunnels?: NodeTunnels
   /** What it says about guests, by `factName`. */
   readonly guests: ReadonlyMap<string, GuestFact>
   /** All facts of that topic, with the definitions of kept guests. */
@@ -65,7 +68,7 @@ export const trackPlacement = (): StateTracker<PlacementView> => new PlacementTr
 class PlacementTracker implements StateTracker<PlacementView> {
   readonly #rows = new Map<string, ResourceRow>()
   readonly #members = new Map<string, MemberRow>()
-  readonly #offers = new Map<string, Pick<Host, 'offer' | 'routes'>>()
+  readonly #offers = new Map<string, Pick<Host, 'offer' | 'routes' | 'tunnels'>>()
   readonly #guests = new Map<string, Pick<Host, 'guests' | 'facts'>>()
   #lineage = ''
   #capabilities: readonly string[] = []
@@ -89,7 +92,9 @@ class PlacementTracker implements StateTracker<PlacementView> {
   #takeFacts ({ topic, origin, facts }: Pick<FeedRow, 'topic' | 'origin' | 'facts'>): void {
     if (topic === GUESTS) this.#guests.set(origin, { guests: readGuests(facts, this.#lineage), facts })
     const offer = topic === HYPERVISORS ? hypervisorFact.safeParse(facts['node']).data : undefined
-    if (offer !== undefined) this.#offers.set(origin, { offer, routes: nodeRoutes.parse(facts['routes']) })
+    if (offer === undefined) return
+    const [routes, tunnels] = [nodeRoutes.parse(facts['routes']), nodeTunnels.parse(facts['tunnels'])]
+    this.#offers.set(origin, { offer, routes, tunnels })
   }
 
   view (): PlacementView {
@@ -121,9 +126,11 @@ class PlacementTracker implements StateTracker<PlacementView> {
     }
   }
 
-  #hostOf ({ id, name, reachable, isDraining = false, tags = {} }: MemberRow, fences: readonly Fence[]): Host {
+  #hostOf (member: MemberRow, fences: readonly Fence[]): Host {
+    const { id, name, addresses, observedAddress, reachable, isDraining = false, tags = {} } = member
     return {
-      id, name, reachable, isDraining, tags, fence: fences.find(({ node }) => node === id) ?? null,
+      id, name, addresses, observedAddress, reachable, isDraining, tags,
+      fence: fences.find(({ node }) => node === id) ?? null,
       ...this.#offers.get(id) ?? { offer: null },
       ...this.#guests.get(id) ?? { guests: new Map() }
     }

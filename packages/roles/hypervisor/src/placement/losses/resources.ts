@@ -32,8 +32,8 @@ function applicationLosses (vm: Vm, { networks, rows }: PlacementView): readonly
 function subnetLosses (row: ResourceRow, { hosts, networks }: PlacementView): readonly string[] {
   const network = readNetwork(row)
   if (typeof network === 'string' || !isVxlan(network)) return []
-  const nodes = [...hosts.values()]
-    .flatMap(({ name, offer, routes }) => offer === null ? [] : { name, routes, features: offer.features })
+  const nodes = [...hosts.values()].flatMap(({ name, offer, routes, observedAddress }) =>
+    offer === null ? [] : { name, routes, observedAddress, features: offer.features })
   const [neighbour, ...others] = isOpen(network) ? networks.filter(one => one.id !== row.id && isOpen(one)) : []
   return [
     ...newNetworkLosses(row.name, row.definition, nodes),

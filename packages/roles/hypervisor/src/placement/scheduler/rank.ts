@@ -11,6 +11,7 @@ import { SHARED_DISK_REPLICAS_MAX } from '../../shared/volume.ts'
 import { withRealSize } from '../cluster/nodes.ts'
 import { isReplaceable } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
+import { Connectivity } from './connectivity.ts'
 import { architectureRefusals, canUseImage, groupRefusals, networkRefusals, refusalsOf } from './feasibility.ts'
 import { cpusOf, diskMiB, type NodeCapacity, type Scorer, scoreNode } from './scoring.ts'
 
@@ -56,7 +57,7 @@ interface SharedDisk {
   readonly isOpen: boolean
 }
 
-type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, 'images' | 'networks'>>
+type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, 'images' | 'networks' | 'rows'>>
 
 const serviceOf = ({ replica }: Vm): string => `${replica?.application}/${replica?.service}`
 
@@ -102,9 +103,12 @@ export class ClusterCapacity {
   readonly #hosts: PlacementView['hosts']
   readonly #vms: PlacementView['vms']
   readonly #networks: PlacementView['networks']
+  readonly #connectivity: Connectivity
   readonly #score: Scorer
 
-  constructor ({ hosts, vms, images = [], networks = [] }: View, score: Scorer = scoreNode) {
+  constructor (view: View, score: Scorer = scoreNode) {
+    const { hosts, vms, images = [], networks = [] } = view
+    this.#connectivity = new Connectivity(view)
     this.#hosts = hosts
     this.#vms = vms
     this.#networks = networks
@@ -139,6 +143,7 @@ export class ClusterCapacity {
     const vm = declared(guest)
     const used = this.#of(node)
     used.guests++
+    this.#connectivity.add(node, vm)
     if (vm.ports !== undefined) used.publishing.push(vm)
     for (const tag of spreadTags(vm)) {
       used.tags.set(tag, (used.tags.get(tag) ?? 0) + 1)
@@ -210,7 +215,8 @@ export class ClusterCapacity {
     const capacity = this.#capacityOf(host, vm)
     const byResources = (one: Declared): readonly string[] => [
       ...architectureRefusals(one, this.#images.get(one.image), host),
-      ...networkRefusals(one, host, this.#of(id).publishing, this.#networks)
+      ...networkRefusals(one, host, this.#of(id).publishing, this.#networks),
+      ...this.#connectivity.refusals(one, host)
     ]
     const own = [...refusalsOf(vm, capacity), ...byResources(vm)]
     const refusals =
