@@ -21,6 +21,7 @@ import { clashesOf } from '../releases/clashes.ts'
 import { forecastAccess, withRoutesIn } from '../releases/consequences/access.ts'
 import { releaseInterruptions } from '../releases/consequences/interruptions.ts'
 import { lostFiles } from '../releases/consequences/lost-files.ts'
+import { tunnelNotes, tunnelRefusals } from '../releases/consequences/missing-tunnels.ts'
 import { networkLosses } from '../releases/consequences/new-networks.ts'
 import { projectChanges } from '../releases/consequences/other-project.ts'
 import { untestedWarnings } from '../releases/consequences/untested.ts'
@@ -150,6 +151,7 @@ export async function orderRelease (
     // An order that is repeated because its answer was lost changes nothing, and succeeds.
     ...changed && version !== undefined && version !== (app?.version ?? 0) ? [conflictMessage(head.app)] : [],
     ...draft.changed ? draftRefusals(request, draft, inventory, context) : [],
+    ...draft.changed ? tunnelRefusals(head.app, draft.services, new Snapshot(view)) : [],
     ...draft.changed ? sizeRefusals(writes.release, writes.revisions, inventory, context.caller) : [],
     ...draft.changed && shadow !== undefined ? shadowRefusals(shadow, draft, application, context) : []
   ]
@@ -172,6 +174,7 @@ export async function orderRelease (
       ...standbyNotes(head.app, services, asked.standbys, presentSchedules(application).standbys, context.view),
       ...draft.changed ? snapshotNotes(presentSchedules(application).backups, view) : [],
       ...networks.notes(services), ...safeguards === undefined ? [] : volumes.notes(services, safeguards),
+      ...tunnelNotes(draft.services, new Snapshot(view)),
       ...notesOf(draft, application, context.view.members, canaryPercent !== undefined), ...stored.notes
     ]
   }, context, async () => {

@@ -39,6 +39,7 @@ import { RUN, type Run } from '../kinds.ts'
 import type { View } from '../view.ts'
 import { type Application, readApplications, readRow } from './applications.ts'
 import { originalOf, TAGS } from './names.ts'
+import { Tunnels } from './tunnels.ts'
 
 /** The kinds that rollouts write, besides the application. */
 export const WRITTEN_KINDS = [GUEST_KINDS.guest, GUEST_KINDS.network, ROUTE.name, POOL.name, SHADOW.name]
@@ -170,6 +171,7 @@ const indexed = new WeakMap<readonly ResourceRow[], Resources>()
 
 export class Snapshot {
   #byNetwork: ReadonlyMap<unknown, NetworkReplicas> | undefined
+  #tunnels: Tunnels | undefined
   readonly view: View
   readonly #resources: Resources
   readonly #members: ReadonlyMap<string, MemberRow>
@@ -198,6 +200,18 @@ export class Snapshot {
 
   get applications (): ReadonlyMap<string, Application> { return this.#resources.applications }
   get networks (): readonly ResourceRow[] { return this.#resources.networks }
+
+  get tunnels (): Tunnels {
+    this.#tunnels ??= new Tunnels(this.view.members.filter(node => this.takesGuests(node))
+      .map(node => ({ ...node, tunnels: this.#offers.get(node.id)?.facts.tunnels })))
+    return this.#tunnels
+  }
+
+  /** A network that does not exist yet will usually be encrypted. */
+  isEncrypted (network: string): boolean {
+    const row = this.find(GUEST_KINDS.network, network)
+    return row === undefined || row.definition['encrypted'] === true
+  }
 
   /** The balancers whose agent does not answer, and which may still have clients. */
   get absentBalancers (): readonly MemberRow[] {
@@ -340,10 +354,11 @@ export class Snapshot {
    * The nodes on which a global service belongs, even if they are drained or unreachable at the moment. The machines of
    * pools are left out, because a guest would keep its pool from deleting them.
    */
-  eligibleNodes ({ image, container: { nodeTags } }: ServiceSpec): MemberRow[] {
+  eligibleNodes ({ image, networks, container: { nodeTags } }: ServiceSpec): MemberRow[] {
     const selector = nodeTags ? parseSelector(nodeTags) : undefined
     return this.view.members.filter(node => !this.isOfPool(node) && this.#runsImage(node, image) &&
       (this.#offers.has(node.id) || node.publishes?.includes(GUEST_TOPICS.guests) === true) &&
+      (networks.length === 0 || !this.tunnels.isLeftOut(node)) &&
       (selector === undefined || selects(selector, node.tags ?? {})))
   }
 
@@ -359,7 +374,18 @@ export class Snapshot {
     })
   }
 
-  routeStatus (route: ResourceRow): RouteStatus {
+  /** The balancers that can judge a replica. If none reaches it, all of them say so. */
+  #balancersOf ({ row: { parent, definition } }: Pick<Replica, 'row'>): readonly MemberRow[] {
+    const { members } = this.balancers
+    const isEncrypted = this.isEncrypted(listOf<{ network: string }>(definition['networks'])[0]?.network ?? '')
+    const judges = members.filter(({ id }) => !this.tunnels.isExcused(id, parent, isEncrypted))
+    return judges.some(({ reachable }) => reachable) ? judges : members
+  }
+
+  /** @param replica - leaves out the balancers that NAT or IPv6 keeps from it */
+  routeStatus (route: ResourceRow, replica?: Pick<Replica, 'row'>): RouteStatus {
+    const members = replica === undefined ? this.balancers.members : this.#balancersOf(replica)
+    if (members.length < this.balancers.members.length) return routeStatusOf(route, { ...this.balancers, members })
     const status = this.#routeStatuses.get(route.id) ?? routeStatusOf(route, this.balancers)
     this.#routeStatuses.set(route.id, status)
     return status

@@ -13,9 +13,9 @@ export function networkLosses (app: string, services: readonly NamedSpec[], snap
     .flatMap(({ spec }) => spec.networks.filter(({ external }) => !external).map(one => networkName(app, one, spec)))
     .filter(name => snapshot.find(GUEST_KINDS.network, name) === undefined)
   const offers = readFacts(HYPERVISOR_OFFERS, view.feeds)
-  const hosts = view.members.flatMap(({ id, name }) => {
+  const hosts = view.members.flatMap(({ id, name, observedAddress }) => {
     const facts = offers.get(id)?.facts
-    return facts === undefined ? [] : { name, features: facts.node.features, routes: facts.routes }
+    return facts === undefined ? [] : { name, observedAddress, features: facts.node.features, routes: facts.routes }
   })
   const networks = snapshot.networks.map(({ definition }) => definition)
   return [...new Set(names)].slice(0, NETWORKS_MAX).flatMap(name => {

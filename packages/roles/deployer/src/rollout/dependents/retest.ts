@@ -71,7 +71,7 @@ export function testsOf (replica: Replica, version: ServiceVersion, rollout: Rol
   const [{ health, lastCheck }, instance] = [replica, instanceName(replica)]
   const ofRoutes = ingressesOf(rollout.name, version).filter(({ test }) => test !== '').flatMap(ingress => {
     const route = routeOf(ingress, rollout)
-    const status = route && rollout.snapshot.routeStatus(route)
+    const status = route && rollout.snapshot.routeStatus(route, replica)
     // The balancers test no replica on a spare or leaving machine.
     if (status === undefined || status.instance(instance).state === 'draining') return []
     return { name: 'the test of its route', results: status.lastTests(instance) }

@@ -124,7 +124,7 @@ function routeGate (replica: Replica, { version, members }: Siblings, ingress: I
   if (route === undefined) return waiting(`the route ${ingress.route} is not there yet`)
   // The route still leads to another service of the application, so the balancers cannot test this replica yet.
   if (!leadsTo(route, replica, ingress)) return PASSED
-  const status = rollout.snapshot.routeStatus(route)
+  const status = rollout.snapshot.routeStatus(route, replica)
   if (status.refusal !== '') return waiting(`the route ${route.name} is refused by ${status.refusal}`, true)
   // During a trial, the route has the test of the new revision.
   const isNew = rollout.isChanged(version)

@@ -117,7 +117,7 @@ function isDrained (replica: Replica, rollout: RolloutState): boolean {
   if (!areLoaded(routes, rollout)) return false
   // nginx runs on without its agent, and knows nothing of the successors.
   if (phase === 'running' && routes.some(hasInstances) && awaitsBalancer(rollout)) return false
-  const isBusy = routes.map(route => rollout.snapshot.routeStatus(route).instance(instance))
+  const isBusy = routes.map(route => rollout.snapshot.routeStatus(route, { row }).instance(instance))
     .some(({ state, open }) => state === 'serving' || open > 0)
   const graceMs = (version?.spec.container.stopSeconds ?? 0) * 1_000
   return (!isBusy || rollout.clock.hasLasted(`open ${row.id}`, graceMs)) && areNamesGone
