@@ -5,12 +5,13 @@
  *
  * Pure. Divergence: SWIM and Lifeguard have members that leave and members that fail, but none that restart.
  */
-import { ticks } from '@hivemind/base'
+import { type NodeId, ticks } from '@hivemind/base'
 import type { Effect } from './effect.ts'
 import type { Peer, Swim } from './state.ts'
 
 /** 10 s: longer than a restart, shorter than a reboot. After that a stopped member has failed. */
 export const STOP_GRACE_TICKS = ticks(500)
+const STOP_MEMORY_TICKS = 6 * STOP_GRACE_TICKS
 
 /** Tell all connected members that this node leaves or stops. */
 export function announceDeparture (swim: Swim, status: 'left' | 'stopped', effects: Effect[]): void {
@@ -24,6 +25,20 @@ export function announceDeparture (swim: Swim, status: 'left' | 'stopped', effec
 /** Whether a peer announced its stop and still has time to come back. */
 export const isStopped = ({ now }: Pick<Swim, 'now'>, { condition, reported, since }: Peer): boolean =>
   condition === 'unreachable' && reported.status === 'stopped' && now - since < STOP_GRACE_TICKS
+
+/** A voter remembers a stop for the observers that have no connection to the member, until they have decided. */
+export function recordStop (swim: Swim, id: NodeId): void {
+  const { self, voters, stops, now } = swim
+  for (const other of stops.keys()) if (!remembersStop(swim, other)) stops.delete(other)
+  if (voters.includes(self) && !voters.includes(id) && !stops.has(id)) stops.set(id, now)
+}
+
+export const remembersStop = ({ stops, now }: Swim, id: NodeId): boolean =>
+  now - (stops.get(id) ?? -Infinity) < STOP_MEMORY_TICKS
+
+/** As `isStopped`, by what a voter remembers of any member. */
+export const isRestarting = ({ stops, now }: Swim, id: NodeId): boolean =>
+  now - (stops.get(id) ?? -Infinity) < STOP_GRACE_TICKS
 
 /** Whether a peer counts as failed: unreachable, and not within the grace period of a stop. */
 export const hasFailed = (swim: Pick<Swim, 'now'>, peer: Peer): boolean =>

@@ -11,7 +11,7 @@ export {
   type FailureReports, ownAccusations, REPORT_TICKS, REPROPOSE_TICKS, recordReport, type Verdict
 } from './failure-quorum.ts'
 export { UPDATES_MAX } from './gossip.ts'
-export { hasFailed, isStopped, STOP_GRACE_TICKS } from './graceful-stop.ts'
+export { hasFailed, isStopped, remembersStop, STOP_GRACE_TICKS } from './graceful-stop.ts'
 export { BOOTS_MAX, firstIncarnation, INCARNATION_MAX, REFUTATIONS_MAX } from './incarnation.ts'
 export type { Input, SwimMessage } from './input.ts'
 export { advance, idleTicks } from './next-deadline.ts'

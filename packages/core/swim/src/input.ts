@@ -34,6 +34,7 @@ export type Input =
       readonly type: 'watch'
       readonly peers: readonly NodeId[]
       readonly indirectProbers: readonly NodeId[]
+      readonly voters?: readonly NodeId[]
       readonly confirmers: number
       readonly arriving: readonly NodeId[]
     }

@@ -22,6 +22,8 @@ export const start = (
   orderIndex: 0,
   peers: new Map(),
   indirectProbers: [],
+  voters: [],
+  stops: new Map(),
   confirmers: 0,
   waiting: new Set(),
   indirectProbes: [],

@@ -55,6 +55,8 @@ export interface Peer {
   denied: number
   /** Its connection closed and its address refuses connections, so no ack can come. */
   refused: boolean
+  /** Whether it has had a connection to us, and was not heard without one since. See probes/distant-peers.ts. */
+  isDirect: boolean
   /** Tick at which the peer was last heard, for evidence. */
   heardAt: Ticks
   /** Tick at which `condition` last changed. */
@@ -94,6 +96,10 @@ export interface Swim {
   readonly peers: Map<NodeId, Peer>
   /** Members that may be asked for indirect probes. */
   indirectProbers: readonly NodeId[]
+  /** Every member has a connection to these, even from behind NAT. */
+  voters: readonly NodeId[]
+  /** When members announced their stop, in the probe set or not, until they connect again. */
+  readonly stops: Map<NodeId, Ticks>
   /** How many other observers each peer has. */
   confirmers: number
   /** Peers with a running timeout: the only ones that a tick looks at. */

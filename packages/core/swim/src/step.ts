@@ -13,7 +13,7 @@ import { expireIndirectProbes, probeForPeer, reportHeard } from './probes/indire
 import { improveHealth, scaledTimeout, stallPenalty, worsenHealth } from './probes/local-health.ts'
 import { ACK_TIMEOUT_TICKS, endJoinGrace, endPeriod, probe, probeNext, setProbeSet } from './probes/probe.ts'
 import type { Swim } from './state.ts'
-import { checkTimeouts, markAlive, markRefused, suspect } from './suspicion.ts'
+import { checkTimeouts, markAlive, markHeardIndirectly, markRefused, suspect } from './suspicion.ts'
 import { applyUpdate, learnIncarnation, riseAboveLog } from './updates.ts'
 
 /**
@@ -33,6 +33,7 @@ export function step (swim: Swim, input: Input): Effect[] {
     case 'gone': onConnectRefused(swim, input.peer); break
     case 'watch':
       swim.indirectProbers = input.indirectProbers
+      swim.voters = input.voters ?? []
       swim.confirmers = input.confirmers
       setProbeSet(swim, input.peers, input.arriving)
       break
@@ -91,7 +92,7 @@ function onIndirectAnswer (
 ): void {
   const peer = swim.peers.get(answer.target)
   if (peer === undefined || peer.requestSequence !== answer.sequence || !peer.unanswered.delete(from)) return
-  if (answer.heard) markAlive(swim, peer, effects)
+  if (answer.heard) markHeardIndirectly(swim, peer, effects)
   else peer.denied++
 }
 
@@ -116,13 +117,15 @@ function onConnectRefused (swim: Swim, id: NodeId): void {
 /** A new connection is a reason to probe again, but no sign of life by itself. */
 function onOpened (swim: Swim, id: NodeId, effects: Effect[]): void {
   swim.open.add(id)
+  swim.stops.delete(id)
   const peer = swim.peers.get(id)
-  if (peer === undefined || peer.condition === 'alive') return
+  if (peer === undefined) return
+  peer.isDirect = true
+  if (peer.condition === 'alive') return
   peer.refused = false
   if (peer.awaiting === 0) return probe(swim, peer, effects)
   // The waiting probe was lost with the old connection. Send it again with the same deadline; otherwise a connection
-  // that
-  // flaps would postpone the verdict for ever.
+  // that flaps would postpone the verdict for ever.
   send(swim, id, { type: 'ping', sequence: peer.awaiting }, effects)
 }
 

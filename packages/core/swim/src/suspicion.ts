@@ -11,6 +11,7 @@ import { type Ticks, ticks } from '@hivemind/base'
 import type { Effect, Evidence } from './effect.ts'
 import { queueGossip } from './gossip.ts'
 import { isStopped } from './graceful-stop.ts'
+import { isDistant, mayLackConnection } from './probes/distant-peers.ts'
 import { requestIndirectProbes, silentProbers } from './probes/indirect-probe.ts'
 import { scaledTimeout, worsenHealth } from './probes/local-health.ts'
 import { PROBE_PERIOD_TICKS, probe, silenceCountsFrom } from './probes/probe.ts'
@@ -31,6 +32,9 @@ const CLOSED_CONFIRMED_TICKS = 15
  * before other observers reach theirs; the next probe of the round would be seconds away.
  */
 const REPROBE_TICKS = 5 * PROBE_PERIOD_TICKS
+
+/** Missed probes before a distant peer is suspect: the time of two requests to the voters. */
+const DISTANT_MISSES = 5
 
 /** Others that are enough for the shortest timeout. Lifeguard's K. */
 const CONFIRMATIONS = 3
@@ -71,7 +75,8 @@ function confirmedShare (swim: Swim, { accusers }: Peer): number {
 function verdictAt (swim: Swim, peer: Peer): number {
   // No probe can be answered, so waiting is pointless, however slow this node is.
   if (peer.refused) return swim.now
-  const span = suspicionTicks(swim.peers.size, swim.open.has(peer.id), confirmedShare(swim, peer))
+  const isClosed = !swim.open.has(peer.id) && !mayLackConnection(swim, peer)
+  const span = suspicionTicks(swim.peers.size, !isClosed, confirmedShare(swim, peer))
   return Math.max(silenceCountsFrom(peer), peer.since + scaledTimeout(swim, span))
 }
 
@@ -89,6 +94,13 @@ export function markAlive (swim: Swim, peer: Peer, effects: Effect[]): void {
   peer.refused = false
   peer.unanswered.clear()
   updateWaiting(swim, peer)
+}
+
+/** Another member has heard the peer. Without a connection we never see its refutation, so this counts as one. */
+export function markHeardIndirectly (swim: Swim, peer: Peer, effects: Effect[]): void {
+  if (!swim.open.has(peer.id) && !isStopped(swim, peer)) peer.isDirect = false
+  if (isDistant(swim, peer)) peer.accusers.clear()
+  markAlive(swim, peer, effects)
 }
 
 /** The address of a suspect refuses connections: as good as a missed probe. */
@@ -149,7 +161,7 @@ function markUnreachable (swim: Swim, peer: Peer, effects: Effect[]): void {
 function reprobe (swim: Swim, peer: Peer, effects: Effect[]): void {
   const { condition, id, since, awaiting } = peer
   if (condition !== 'unreachable' || awaiting !== 0 || isStopped(swim, peer)) return
-  if (swim.open.has(id) && swim.now - since < REPROBE_TICKS) probe(swim, peer, effects)
+  if ((swim.open.has(id) || isDistant(swim, peer)) && swim.now - since < REPROBE_TICKS) probe(swim, peer, effects)
 }
 
 /**
@@ -159,13 +171,36 @@ function onMissedProbe (swim: Swim, peer: Peer, effects: Effect[]): void {
   peer.awaiting = 0
   if (peer.heardSince) return
   peer.missed++
+  if (isDistant(swim, peer)) return askVoters(swim, peer, effects)
   if (peer.missed === 3) worsenHealth(swim, silentProbers(swim, peer))
+  if (mayHaveMoved(swim, peer)) requestIndirectProbes(swim, peer, effects)
   if (peer.condition !== 'alive') return reprobe(swim, peer, effects)
   if (peer.missed === 1) {
     requestIndirectProbes(swim, peer, effects)
     return probe(swim, peer, effects)
   }
   suspect(swim, peer, effects)
+}
+
+/**
+ * A peer that we lost long ago has not failed by the log, or it would have left the probe set. It may be distant now.
+ */
+const mayHaveMoved = (swim: Swim, peer: Peer): boolean =>
+  peer.condition === 'unreachable' && swim.now - peer.since >= REPROBE_TICKS && !swim.open.has(peer.id) &&
+  !isStopped(swim, peer) && isDistant(swim, { ...peer, isDirect: false })
+
+/**
+ * Every probe of a distant peer is missed, and serves only as the timer. An answer of the voters travels over two
+ * links, so it gets the time of two probes. Only their denial makes a suspect: their silence says nothing about the
+ * peer.
+ */
+function askVoters (swim: Swim, peer: Peer, effects: Effect[]): void {
+  const isDenied = peer.denied > 0
+  if (peer.missed % 2 === 1) requestIndirectProbes(swim, peer, effects)
+  if (peer.condition !== 'alive') reprobe(swim, peer, effects)
+  else if (peer.missed < DISTANT_MISSES) probe(swim, peer, effects)
+  else if (isDenied) suspect(swim, peer, effects)
+  else peer.missed = 0
 }
 
 /** A peer that is not suspect and waits for no ack has no timeout. */

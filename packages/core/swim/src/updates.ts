@@ -8,6 +8,7 @@
 import type { NodeId } from '@hivemind/base'
 import type { Effect } from './effect.ts'
 import { queueGossip, send } from './gossip.ts'
+import { recordStop } from './graceful-stop.ts'
 import { incarnationAbove, nextIncarnation } from './incarnation.ts'
 import { worsenHealth } from './probes/local-health.ts'
 import { probe } from './probes/probe.ts'
@@ -36,6 +37,7 @@ function raiseIncarnation (swim: Swim, peer: Peer, incarnation: number): void {
 
 export function applyUpdate (swim: Swim, from: NodeId, update: Update, effects: Effect[]): void {
   if (update.subject === swim.self) return applyOwnSuspicion(swim, update, effects)
+  if (update.status === 'stopped' && isFirstHand(from, update.subject)) recordStop(swim, from)
   const peer = swim.peers.get(update.subject)
   if (peer === undefined) return
   const { status, incarnation } = update

@@ -66,7 +66,8 @@ export function updateProbeSet (kernel: Kernel, effects: Effects): void {
   const confirmers = small ? Math.max(0, observing.rings.places.size - 2) : OBSERVERS - 1
   const arriving = observing.probeSet.filter(id => hasJustJoined(kernel, id))
   const peers = observing.probeSet
-  stepFailureDetector(kernel, { type: 'watch', peers, indirectProbers, confirmers, arriving }, effects)
+  const { voters } = control
+  stepFailureDetector(kernel, { type: 'watch', peers, indirectProbers, voters, confirmers, arriving }, effects)
   for (const id of kernel.conditions.keys()) {
     if (!kernel.swim.peers.has(id) && !isUnreachable(control, id)) kernel.conditions.delete(id)
   }

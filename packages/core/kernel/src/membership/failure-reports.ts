@@ -12,7 +12,7 @@ import { type NodeId, ticks } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import {
   type Accusation, clearReports, confirmationRequests, decideFailures, expireReports, ownAccusations,
-  REPORT_TICKS, REPROPOSE_TICKS, recordReport,type Verdict
+  REPORT_TICKS, REPROPOSE_TICKS, recordReport, remembersStop, type Verdict
 } from '@hivemind/swim'
 import { isEstablishedLeader } from '../consensus/consensus.ts'
 import { currentLeader } from '../consensus/known-leader.ts'
@@ -95,7 +95,10 @@ function requestConfirmations (kernel: Kernel, effects: Effects): void {
 function proposeFailures (kernel: Kernel, effects: Effects): void {
   const verdicts = decideFailures(kernel.observing, kernel.tick, id => canObserve(kernel, id))
   if (verdicts.length === 0) return
-  proposeBatch(kernel, verdicts.map(verdict => ({ type: 'member-failed', body: failureBody(verdict) })), effects)
+  // Observers that have no connection to a member do not hear it announce its stop.
+  const bodies = verdicts.map(verdict =>
+    failureBody({ ...verdict, stopped: verdict.stopped || remembersStop(kernel.swim, verdict.subject) }))
+  proposeBatch(kernel, bodies.map(body => ({ type: 'member-failed', body })), effects)
 }
 
 /** Whether an observer counts for the majority: it has a connection to us and is not suspected itself. */

@@ -7,8 +7,10 @@
 import { draw, type NodeId, ticks } from '@hivemind/base'
 import type { Effect } from '../effect.ts'
 import { send } from '../gossip.ts'
+import { isRestarting } from '../graceful-stop.ts'
 import type { SwimMessage } from '../input.ts'
 import type { IndirectProbe, Peer, Swim } from '../state.ts'
+import { isDistant } from './distant-peers.ts'
 import { ACK_TIMEOUT_TICKS, probe } from './probe.ts'
 
 /** SWIM's k. With three, when one message of ten is lost, about one in two thousand suspicions is wrong. */
@@ -22,7 +24,8 @@ const INDIRECT_PROBE_TICKS = ACK_TIMEOUT_TICKS - 2
 
 /** Ask a few random members that we consider alive to probe a peer. */
 export function requestIndirectProbes (swim: Swim, peer: Peer, effects: Effect[]): void {
-  const able = swim.indirectProbers.filter(id => id !== peer.id && id !== swim.self && isAvailable(swim, id))
+  const probers = isDistant(swim, peer) ? swim.voters : swim.indirectProbers
+  const able = probers.filter(id => id !== peer.id && id !== swim.self && isAvailable(swim, id))
   peer.unanswered.clear()
   peer.denied = 0
   peer.requestSequence = ++swim.sequence
@@ -48,6 +51,8 @@ export function probeForPeer (
   swim: Swim, from: NodeId, request: SwimMessage & { type: 'ping-request' }, effects: Effect[]
 ): void {
   const { sequence, target } = request
+  // An observer without a connection has not heard the announcement, and would take a restart for a failure.
+  if (isRestarting(swim, target)) return answerRequest(swim, { from, sequence, target }, true, effects)
   const asked = swim.indirectProbes.some(one => one.from === from && one.target === target)
   if (target === swim.self || (!asked && swim.indirectProbes.length >= INDIRECT_PROBES_MAX))
     return answerRequest(swim, { from, sequence, target }, target === swim.self, effects)

@@ -116,7 +116,7 @@ function addPeer (swim: Swim, id: NodeId, graceTicks: number): void {
   swim.peers.set(id, {
     id, condition: 'alive', reported: { status: 'alive', incarnation: 0 }, accusers: new Set(),
     awaiting: 0, probedAt: now, heardSince: false, missAt: now, missed: 0,
-    requestSequence: 0, unanswered: new Set(), denied: 0, refused: false,
+    requestSequence: 0, unanswered: new Set(), denied: 0, refused: false, isDirect: swim.open.has(id),
     heardAt: now, since: now, noVerdictBefore: now,
     joinsUntil: ticks(now + graceTicks)
   })
