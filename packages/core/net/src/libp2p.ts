@@ -6,7 +6,7 @@ import type { Connection } from '@libp2p/interface'
 import type { Libp2p } from 'libp2p'
 import { toText } from './addresses.ts'
 import { connectionGate, peerIdOf } from './connections/admission-gate.ts'
-import { BulkConnections } from './connections/bulk-connections.ts'
+import { BulkConnections, type Dialer } from './connections/bulk-connections.ts'
 import { newCounters } from './connections/counters.ts'
 import { frameHandler, transportHandlers } from './connections/frame-receiver.ts'
 import { FrameSender } from './connections/frame-sender.ts'
@@ -15,6 +15,7 @@ import { TunnelConnections } from './connections/tunnel-connections.ts'
 import { AddressCheck, findAddressError } from './dialing/address-check.ts'
 import { probeAddresses } from './dialing/connect-probe.ts'
 import { connectAddress, PeerDialer } from './dialing/peer-dialer.ts'
+import { REVERSE_DIAL, ReverseDials } from './dialing/reverse-dials.ts'
 import { StalledConnections } from './dialing/stalled-connections.ts'
 import { errorOf } from './errors.ts'
 import { checkLength } from './framing.ts'
@@ -26,7 +27,7 @@ import {
 } from './net.ts'
 import { Broadcasts } from './protocols/broadcasts.ts'
 import { notConnected, requestFrames, streamHandler } from './protocols/bulk.ts'
-import { call, reach } from './protocols/calls.ts'
+import { call, connectsPromptly, reach } from './protocols/calls.ts'
 import { JOIN, joinHandler, requestJoin, SIGNED_JOIN } from './protocols/join-requests.ts'
 import { Keepalive } from './protocols/keepalive.ts'
 import { openTunnel, tunnelHandler } from './protocols/tunnels.ts'
@@ -46,6 +47,7 @@ class Libp2pNet implements Net {
   readonly #bulkConnections: BulkConnections
   readonly #tunnelConnections: TunnelConnections
   readonly #stalledConnections: StalledConnections
+  readonly #reverseDials: ReverseDials
   readonly #broadcasts: Broadcasts
   #node: Awaited<ReturnType<typeof createNode>> | undefined
   #listen: readonly string[]
@@ -76,6 +78,7 @@ class Libp2pNet implements Net {
     this.#tunnelConnections = new TunnelConnections(this.#peers)
     this.#addressCheck = new AddressCheck(this.#peers)
     this.#stalledConnections = new StalledConnections(this.#peers, events)
+    this.#reverseDials = new ReverseDials(this.self, this.#peers)
     this.#broadcasts = new Broadcasts(options.identity, this.#peers, events)
   }
 
@@ -139,6 +142,12 @@ class Libp2pNet implements Net {
     this.#dialer.forgetRemoved()
   }
 
+  setBehindNat (nodes: ReadonlySet<NodeId>): void { this.#peers.setBehindNat(nodes) }
+
+  async connectsPromptly (to: NodeId, signal: AbortSignal): Promise<boolean> {
+    return await connectsPromptly(this.#runningNode(), this.#peers, to, signal)
+  }
+
   send (to: NodeId, protocol: FrameProtocol, frame: Uint8Array): boolean {
     const peer = this.#peers.find(to)
     if (peer?.open === true) this.#stalledConnections.frameSent(peer)
@@ -172,7 +181,7 @@ class Libp2pNet implements Net {
     if (peer?.open !== true) throw notConnected(from)
     const { connection, release } = small
       ? this.#bulkConnections.shared(peer)
-      : await this.#bulkConnections.acquire(this.#runningNode(), peer, signal)
+      : await this.#bulkConnections.acquire(this.#dialerFor(from), peer, signal)
     try {
       if (connection === undefined) throw notConnected(from)
       yield * requestFrames(connection, 'log', frame, signal, peer.counters)
@@ -184,7 +193,9 @@ class Libp2pNet implements Net {
   async * call (to: NodeId, frame: Uint8Array, signal: AbortSignal, large = false): AsyncIterable<Uint8Array> {
     const node = this.#runningNode()
     const peer = this.#peers.find(to)
-    const own = large && peer?.open === true ? await this.#bulkConnections.acquire(node, peer, signal) : null
+    const own = large && peer?.open === true
+      ? await this.#bulkConnections.acquire(this.#dialerFor(to), peer, signal)
+      : null
     try {
       yield * call(node, this.#peers, to, frame, signal, own?.connection)
     } finally {
@@ -193,9 +204,8 @@ class Libp2pNet implements Net {
   }
 
   async tunnel (to: NodeId, frame: Uint8Array, signal: AbortSignal): Promise<Duplex> {
-    const node = this.#runningNode()
-    const { peer, connection: shared } = await reach(node, this.#peers, to, signal)
-    const { connection = shared, release } = await this.#tunnelConnections.acquire(node, peer, signal)
+    const { peer, connection: shared } = await reach(this.#runningNode(), this.#peers, to, signal)
+    const { connection = shared, release } = await this.#tunnelConnections.acquire(this.#dialerFor(to), peer, signal)
     try {
       return (await openTunnel(connection, frame, signal, peer.counters)).once('close', release)
     } catch (error) {
@@ -239,6 +249,7 @@ class Libp2pNet implements Net {
         protocolName(protocol), streamHandler(this.#peers, this.#events, answer), { ...limits, maxInboundStreams })
     const tunnels = { maxInboundStreams: NET_LIMITS.tunnelsMax, maxOutboundStreams: NET_LIMITS.tunnelsMax }
     await node.handle(protocolName('tunnel'), tunnelHandler(this.#peers, this.#events), tunnels)
+    await node.handle(REVERSE_DIAL, this.#reverseDials.handler(node, this.#events), limits)
     await this.#broadcasts.start(node)
   }
 
@@ -271,12 +282,14 @@ class Libp2pNet implements Net {
     if (this.#node !== undefined && this.#addressesToProbe(id).length > 0) this.#events.onGone(id)
   }
 
-  /** None if the peer is connected again, no longer admitted, or not watched. */
+  /** None if the peer is connected again, no longer admitted, not watched, or behind NAT. */
   #addressesToProbe (id: NodeId): readonly string[] {
     const peer = this.#peers.find(id)
     if (peer === undefined || peer.open || peer.options.watched === false || !this.#peers.isAdmitted(id)) return []
-    return peer.options.addresses
+    return this.#peers.isBehindNat(id) ? [] : peer.options.addresses
   }
+
+  #dialerFor (peer: NodeId): Dialer { return this.#reverseDials.dialerFor(this.#runningNode(), peer) }
 
   #runningNode (): Libp2p {
     if (this.#node !== undefined) return this.#node

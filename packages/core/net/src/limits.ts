@@ -14,6 +14,8 @@ export const NET_LIMITS = {
   joinTimeoutMsMax: 30_000,
   /** One dial of all addresses of a peer. */
   dialTimeoutMs: 5_000,
+  /** How long a call that has another way waits for a dial. The shortest deadlines of calls are a few seconds. */
+  promptDialMs: 1_000,
   /**
    * Dials of unwatched peers at once. A voter that starts has hundreds to dial: all at once, they time out before
    * their handshakes are done, and the other voters wait behind them.
@@ -42,6 +44,8 @@ export const NET_LIMITS = {
   dialBackoffMsMin: 50,
   dialBackoffMsMax: 2_000,
   streamBackoffMsMax: 500,
+  /** The longest such pause behind NAT. A voter that has restarted takes a silent member for failed within seconds. */
+  natBackoffMsMax: 400,
   /** A dial that fails after this time timed out; a refusal comes sooner. */
   dialTimedOutMs: 2_000,
   /** The longest pause between dials of a peer that accepts connections but is too busy to finish a handshake. */

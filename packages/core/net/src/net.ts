@@ -59,7 +59,7 @@ export interface NetEvents {
   /** An admitted peer calls. The answer is sent and ends as in `onPull`. */
   onCall (from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void>
   /** An admitted peer has opened a tunnel. Without this function it is closed. */
-  onTunnel? (frame: Uint8Array, tunnel: Duplex): void
+  onTunnel? (from: NodeId, frame: Uint8Array, tunnel: Duplex): void
   /**
    * A broadcast that an admitted node has signed. Each comes once, if it is not lost; none comes of this node. Without
    * this function they are only forwarded.
@@ -156,6 +156,13 @@ export interface Net {
   addresses (): readonly string[]
   /** Replace the set of peers. A peer that is no longer admitted is disconnected before this returns. */
   setPeers (peers: readonly PeerOptions[]): void
+  /**
+   * Replace the set of nodes that NAT hides. Such a peer is neither dialled nor probed, since its private address may
+   * be that of another machine here. If this node is among them, it redials sooner, because no peer can.
+   */
+  setBehindNat (nodes: ReadonlySet<NodeId>): void
+  /** Whether an admitted peer is connected, or can be within `NET_LIMITS.promptDialMs`. A slower dial goes on. */
+  connectsPromptly (to: NodeId, signal: AbortSignal): Promise<boolean>
   /**
    * Queue a frame for a peer. The network owns the bytes from here on.
    *

@@ -6,6 +6,7 @@ import { type ErrorDetails, EXIT, HivemindError, type NodeId } from '@hivemind/b
 import type { Effect } from '@hivemind/kernel'
 import { libp2pNet } from '@hivemind/net'
 import { AddressMonitor, listenWhenPossible } from './addresses/address-monitor.ts'
+import { NatDiscovery } from './addresses/nat-discovery.ts'
 import { chooseAddresses, type NodeAddresses } from './addresses/node-addresses.ts'
 import { PeerSearch } from './addresses/peer-search.ts'
 import { ReachabilityCheck } from './addresses/reachability.ts'
@@ -87,7 +88,7 @@ export class Agent {
     const ending = Promise.withResolvers<number>()
     this.ended = ending.promise
     this.#ended = ending.resolve
-    const [calls, broadcasts] = [new PeerCalls(), new Broadcasts(kernel)]
+    const [calls, broadcasts] = [new PeerCalls(kernel), new Broadcasts(kernel)]
     this.#runtime = new Runtime({
       kernel, identity, wal, db, log, directory, trace: switches,
       tickMs: settings.tickMs, retainEntries: settings.retainEntries,
@@ -101,11 +102,12 @@ export class Agent {
       kernel, runtime: this.#runtime, dataDirectory: directory.path, tickMs: settings.tickMs, log, calls
     }
     const search = new PeerSearch({ ...context, directory, net: this.#runtime.net })
+    const nat = new NatDiscovery({ ...context, directory, net: this.#runtime.net })
     const reachability = new ReachabilityCheck(kernel, this.#runtime.net)
     this.#diskStamp = new DiskStamp(context, directory)
     const startCheck = new StartCheck({ kernel, identity, directory, diskStamp: this.#diskStamp })
     this.#addresses =
-      new AddressMonitor({ ...context, settings, directory, search, reachability, startCheck }, addresses)
+      new AddressMonitor({ ...context, settings, directory, search, nat, reachability, startCheck }, addresses)
     this.#secrets = new SecretService(context, directory)
     this.#monitor = new Monitor({
       ...context, roleReports: () => this.#roles.reports, https: () => this.#http?.https.view() ?? null,
@@ -118,7 +120,7 @@ export class Agent {
     })
     const problems = this.#monitor.problems.bind(this.#monitor)
     this.#roles = new RoleLoader({
-      ...context, secrets: this.#secrets, broadcasts, problems, storage: { wal, db },
+      ...context, secrets: this.#secrets, broadcasts, problems, storage: { wal, db }, behindNat: () => nat.table,
       backup: { create: ms => this.#node.backup(ms), recoveryKeys: () => this.#secrets.recoveryKeys() }
     })
     this.#processes = new ProcessLoader(context)
@@ -128,7 +130,7 @@ export class Agent {
     this.#node = createLocalNode({
       ...parts, kernel, runtime: this.#runtime, feed: kernel.feed, addresses: this.#addresses, monitor: this.#monitor,
       roles: this.#roles, processes: this.#processes, cron: this.#cron, secrets: this.#secrets,
-      calls, usage: this.#usage, stop: reason => void this.stop(reason)
+      calls, nat, usage: this.#usage, stop: reason => void this.stop(reason)
     })
     this.#lite = new LiteSocket(this.#node, log)
   }

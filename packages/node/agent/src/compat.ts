@@ -28,6 +28,10 @@ export const supportsSecrets = ({ members }: Members, id: NodeId): boolean =>
 export const answersForwardedReads = ({ members }: Members, id: NodeId): boolean =>
   !isOlder(members.get(id)?.version ?? '0.1.0', '0.1.4')
 
+/** Whether a member knows about nodes behind NAT and calls through a voter, which came with 0.1.5. */
+export const knowsNat = ({ members }: Members, id: NodeId): boolean =>
+  !isOlder(members.get(id)?.version ?? '0.1.0', '0.1.5')
+
 /** Whether a member can say how far it has followed a change, which came with 0.1.4. */
 export const tellsProgress = ({ members }: Members, id: NodeId): boolean =>
   !isOlder(members.get(id)?.version ?? '0.1.0', '0.1.4')

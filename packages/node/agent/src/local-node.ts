@@ -6,6 +6,7 @@ import { clusterStatus, type Kernel, type NodeView, shutOutReporter } from '@hiv
 import type { StoredEntry } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
 import type { AddressMonitor } from './addresses/address-monitor.ts'
+import type { NatDiscovery } from './addresses/nat-discovery.ts'
 import { chainAt, createBackup } from './backup/backup-stream.ts'
 import type { PeerCalls } from './calls/peer-calls.ts'
 import type { CronLoader } from './cron/loader.ts'
@@ -41,6 +42,7 @@ export interface LocalNodeParts {
   /** Host facts of other nodes. */
   readonly feed: Readonly<Feed>
   readonly addresses: Pick<AddressMonitor, 'error'>
+  readonly nat: NatDiscovery
   readonly roles: RoleLoader
   readonly processes: ProcessLoader
   readonly cron: CronLoader
@@ -69,6 +71,7 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
     checkResource: async (resource, terms) => await parts.roles.checkResource(resource, terms),
     convergence: async () => await parts.roles.convergence(),
     absentMembers: connectRollCall(kernel, parts.calls),
+    behindNat: () => parts.nat.table, whenNatChecked: async () => await parts.nat.whenChecked(),
     roleReach: async () => await parts.roles.reach(),
     askVoter: parts.secrets.ask, handOverSecrets: async () => await parts.secrets.handOver(),
     processOutput: (id, lines) => parts.processes.output(id, lines),
@@ -137,7 +140,7 @@ async function durableState (runtime: Runtime, deadlineMs: number): Promise<Cont
 }
 
 function agentStatus (
-  { kernel, runtime, storage, directory, settings, feed, addresses }: LocalNodeParts,
+  { kernel, runtime, storage, directory, settings, feed, addresses, nat }: LocalNodeParts,
   startedAt: number,
   eventLoopDelayMs: number
 ): AgentStatus {
@@ -149,7 +152,7 @@ function agentStatus (
     dataDirectory: directory.path,
     listen: runtime.net.addresses(),
     advertise: kernel.listen,
-    ...(addresses.error === undefined ? {} : { addressError: addresses.error }),
+    ...(addresses.error === undefined || nat.table.has(kernel.self) ? {} : { addressError: addresses.error }),
     tickMs: settings.tickMs,
     rssBytes: process.memoryUsage.rss(),
     logBytes: storage.wal.sizeBytes(),
@@ -166,7 +169,7 @@ function agentStatus (
         connected,
         remoteAddress: remoteAddress ?? '',
         rttMs: rttMs ?? null,
-        ...(addressError === undefined ? {} : { addressError })
+        ...(addressError === undefined || nat.table.has(id) ? {} : { addressError })
       }))
   }
 }

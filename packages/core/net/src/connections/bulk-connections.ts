@@ -89,7 +89,9 @@ export class BulkConnections {
 }
 
 /** The value of a promise, or undefined after a time. @throws the reason of `signal` */
-async function within<Value> (value: Promise<Value>, ms: number, signal: AbortSignal): Promise<Value | undefined> {
+export async function within<Value> (
+  value: Promise<Value>, ms: number, signal: AbortSignal
+): Promise<Value | undefined> {
   signal.throwIfAborted()
   const { promise, resolve, reject } = Promise.withResolvers<Value | undefined>()
   const onAbort = (): void => reject(signal.reason as Error)

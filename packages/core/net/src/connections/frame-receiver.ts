@@ -21,7 +21,7 @@ export const frameHandler = (
   const peer = admittedPeer(stream, connection, peers, events)
   if (peer === undefined) return
   const source = { connection, supersede: () => stream.abort(new Error('a newer stream replaces this one')) }
-  replaceSource(peer, protocol, source)
+  replaceSource(peers, peer, protocol, source)
   onClose(stream, () => {
     if (peer.inbound.get(protocol) === source) peer.inbound.delete(protocol)
   })
@@ -65,7 +65,7 @@ export function transportHandlers (
       const peer = peers.find(id)
       const source = sources.get(protocol)
       if (peer?.open !== true || source === undefined || superseded.has(protocol)) return // Changed since the header.
-      if (peer.inbound.get(protocol) !== source) replaceSource(peer, protocol, source)
+      if (peer.inbound.get(protocol) !== source) replaceSource(peers, peer, protocol, source)
       deliver(peer, protocol, frame, events)
     },
     onInvalid (error) {
@@ -76,9 +76,11 @@ export function transportHandlers (
   }
 }
 
-function replaceSource (peer: Peer, protocol: FrameProtocol, source: FrameSource): void {
-  peer.inbound.get(protocol)?.supersede()
+function replaceSource (peers: PeerConnections, peer: Peer, protocol: FrameProtocol, source: FrameSource): void {
+  const earlier = peer.inbound.get(protocol)
+  earlier?.supersede()
   peer.inbound.set(protocol, source)
+  if (earlier !== undefined) peers.closeDroppedByRouter(peer.id, earlier.connection, source.connection)
 }
 
 function deliver (peer: Peer, protocol: FrameProtocol, frame: Uint8Array, events: NetEvents): void {

@@ -42,6 +42,8 @@ export interface Peer {
 /** Called for a peer without a connection. `isNew` is true if it was added to a set that was not empty. */
 export type OnDisconnected = (peer: Peer, isNew: boolean) => void
 
+const hostOf = ({ remoteAddr }: Connection): string => splitAddress(remoteAddr.toString()).host
+
 export class PeerConnections {
   readonly strangers: PeerCounters = newCounters()
   readonly #events: NetEvents
@@ -53,6 +55,7 @@ export class PeerConnections {
   readonly #closing = new WeakSet<Connection>()
   /** Connections that the peer has replaced by a newer one. */
   readonly #superseded = new WeakSet<Connection>()
+  #behindNat: ReadonlySet<NodeId> = new Set()
   #stopped = false
   #revision = 0
 
@@ -65,6 +68,7 @@ export class PeerConnections {
   all (): IterableIterator<Peer> { return this.#peers.values() }
   find (id: NodeId): Peer | undefined { return this.#peers.get(id) }
   isAdmitted (id: NodeId): boolean { return this.#peers.get(id)?.options.admitted === true }
+  isBehindNat (id: NodeId): boolean { return this.#behindNat.has(id) }
   counters (id: NodeId): PeerCounters { return this.#peers.get(id)?.counters ?? this.strangers }
 
   /** The sender of a protocol to a peer. Undefined for an unknown peer. */
@@ -93,6 +97,27 @@ export class PeerConnections {
   }
 
   markSuperseded (connection: Connection): void { this.#superseded.add(connection) }
+
+  /**
+   * The frames of a peer come on another connection now. Behind NAT, its router has dropped the earlier one without
+   * telling this end, and all that came from its former address. Our frames would be lost there until a keepalive
+   * fails.
+   */
+  closeDroppedByRouter (id: NodeId, earlier: Connection, present: Connection): void {
+    if (!this.isBehindNat(id) || earlier === present) return
+    for (const connection of this.connections(id))
+      if (connection === earlier || hostOf(connection) !== hostOf(present))
+        connection.abort(new Error('the router of the peer has dropped this connection'))
+  }
+
+  setBehindNat (nodes: ReadonlySet<NodeId>): void {
+    const before = this.#behindNat
+    this.#behindNat = nodes
+    for (const id of before) {
+      const peer = this.#peers.get(id)
+      if (!nodes.has(id) && peer?.open === false) this.#onDisconnected(peer, false)
+    }
+  }
 
   /** The number of connected peers that are not admitted. */
   strangersConnected (): number {
@@ -128,8 +153,7 @@ export class PeerConnections {
     const hosts = new Set(addresses.map(address => splitAddress(address).host))
     const left = before.map(address => splitAddress(address).host).filter(host => !hosts.has(host))
     for (const connection of left.length === 0 ? [] : this.connections(id))
-      if (left.includes(splitAddress(connection.remoteAddr.toString()).host))
-        connection.abort(new Error('the peer has moved to another address'))
+      if (left.includes(hostOf(connection))) connection.abort(new Error('the peer has moved to another address'))
   }
 
   #removeOthers (): void {

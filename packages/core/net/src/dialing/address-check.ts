@@ -28,7 +28,8 @@ export class AddressCheck {
   stop (): void { clearInterval(this.#timer) }
 
   /** New addresses are checked once, those that failed again and again. */
-  #isDue ({ options: { addresses }, checkedAddresses, addressError }: Peer): boolean {
+  #isDue ({ id, options: { addresses }, checkedAddresses, addressError }: Peer): boolean {
+    if (this.#peers.isBehindNat(id)) return false
     return addresses.length > 0 && (addresses.join() !== checkedAddresses?.join() || addressError !== undefined)
   }
 

@@ -16,6 +16,8 @@ export interface DialBackoff {
   timeouts: number
 }
 
+export const isBusy = ({ timeouts }: DialBackoff): boolean => timeouts >= 2
+
 /** A dial begins: the next pause is twice as long. */
 export function recordAttempt (backoff: DialBackoff): void {
   const { dialBackoffMsMin, dialBackoffMsMax } = NET_LIMITS
@@ -24,7 +26,7 @@ export function recordAttempt (backoff: DialBackoff): void {
 
 export function recordFailure (backoff: DialBackoff, tookMs: number): void {
   backoff.timeouts = tookMs < NET_LIMITS.dialTimedOutMs ? 0 : backoff.timeouts + 1
-  if (backoff.timeouts < 2) return
+  if (!isBusy(backoff)) return
   backoff.pauseMs = backoffMs(backoff.timeouts, NET_LIMITS.dialTimeoutMs, NET_LIMITS.busyBackoffMsMax)
 }
 

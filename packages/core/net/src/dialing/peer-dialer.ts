@@ -8,7 +8,7 @@ import { errorOf } from '../errors.ts'
 import { NET_LIMITS } from '../limits.ts'
 import type { NetEvents } from '../net.ts'
 import { probeAddresses } from './connect-probe.ts'
-import { type DialBackoff, recordAttempt, recordFailure, recordUnreachable } from './dial-backoff.ts'
+import { type DialBackoff, isBusy, recordAttempt, recordFailure, recordUnreachable } from './dial-backoff.ts'
 import { dialError } from './dial-errors.ts'
 
 /** The dials of one peer. */
@@ -58,6 +58,8 @@ export class PeerDialer {
     const dials = this.#dials.get(peer.id) ?? this.#add(peer)
     if (dials.dialling || dials.timer !== undefined || this.#unwatched.waiting.has(peer.id)) return
     if (performance.now() - dials.dialledAt > NET_LIMITS.stableConnectionMs) dials.pauseMs = this.#firstPauseMs(peer)
+    if (this.#peers?.isBehindNat(this.#self) === true && !isBusy(dials))
+      dials.pauseMs = Math.min(dials.pauseMs, NET_LIMITS.natBackoffMsMax)
     this.#schedule(peer.id, dials, isNew ? NET_LIMITS.newPeerDelayMs : dials.pauseMs)
   }
 
@@ -150,7 +152,8 @@ export class PeerDialer {
 
   #isKept (peer: Peer): boolean {
     const { keepConnected, admitted, addresses } = peer.options
-    return keepConnected && admitted && addresses.length > 0 && peer.id !== this.#self
+    const isDialable = addresses.length > 0 && this.#peers?.isBehindNat(peer.id) !== true
+    return keepConnected && admitted && isDialable && peer.id !== this.#self
   }
 }
 

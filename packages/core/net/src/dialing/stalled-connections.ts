@@ -38,6 +38,7 @@ export class StalledConnections {
   }
 
   async #watch (peer: Peer, silence: Silence): Promise<void> {
+    if (this.#peers.isBehindNat(peer.id)) return // It replaces them from its end.
     if (this.#probed.has(peer) || this.#probed.size >= NET_LIMITS.silentPeersProbedMax) return
     const connections = this.#peers.connections(peer.id)
     this.#probed.add(peer)

@@ -4,12 +4,14 @@
  * Most members have no connection to each other, so a call dials the peer first. The connection is closed when it has
  * been idle for a while (connection-pruning.ts), so an answer that takes longer must contain a frame now and then.
  */
-import { LIMITS, type NodeId } from '@hivemind/base'
+import { HivemindError, LIMITS, type NodeId } from '@hivemind/base'
 import type { Connection } from '@libp2p/interface'
 import type { Libp2p } from 'libp2p'
 import { toMultiaddr } from '../addresses.ts'
+import { within } from '../connections/bulk-connections.ts'
 import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
 import { dialError } from '../dialing/dial-errors.ts'
+import { errorOf } from '../errors.ts'
 import { checkLength } from '../framing.ts'
 import { NET_LIMITS } from '../limits.ts'
 import { notConnected, requestFrames } from './bulk.ts'
@@ -34,14 +36,30 @@ export async function reach (
 ): Promise<{ readonly peer: Peer, readonly connection: Connection }> {
   const peer = peers.find(to)
   if (peer?.options.admitted !== true) throw notConnected(to)
-  const connection = own ?? peers.first(to) ?? await dial(node, peer, signal)
+  const connection = own ?? peers.first(to) ?? await dial(node, peers, peer, signal)
   if (!peers.isAdmitted(to)) throw notConnected(to) // That may have changed during the dial.
   return { peer, connection }
 }
 
-async function dial (node: Pick<Libp2p, 'dial'>, { id, options }: Peer, signal: AbortSignal): Promise<Connection> {
+/** See `Net.connectsPromptly`. @throws the reason of `signal` */
+export async function connectsPromptly (
+  node: Pick<Libp2p, 'dial'>, peers: PeerConnections, to: NodeId, signal: AbortSignal
+): Promise<boolean> {
+  const peer = peers.find(to)
+  if (peer?.options.keepConnected === true && peer.dialError !== undefined) return false // It is being redialled.
+  const reached = reach(node, peers, to, signal).then(() => true, () => false)
+  return await within(reached, NET_LIMITS.promptDialMs, signal) ?? false
+}
+
+async function dial (
+  node: Pick<Libp2p, 'dial'>, peers: PeerConnections, { id, options }: Peer, signal: AbortSignal
+): Promise<Connection> {
   const { addresses } = options
   if (addresses.length === 0) throw notConnected(id)
+  if (peers.isBehindNat(id))
+    throw new HivemindError(
+      errorOf('HIVE_NET_NOT_CONNECTED', `${id} is behind NAT, and has no connection to this node`)
+    )
   const either = AbortSignal.any([signal, AbortSignal.timeout(NET_LIMITS.dialTimeoutMs)])
   try {
     return await node.dial(addresses.map(text => toMultiaddr(text, id)), { signal: either })

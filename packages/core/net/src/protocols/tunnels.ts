@@ -22,7 +22,7 @@ export const tunnelHandler =
     )
     clearTimeout(timer)
     if (first === undefined || !peer.open || events.onTunnel === undefined) tunnel.destroy()
-    else events.onTunnel(first, tunnel)
+    else events.onTunnel(peer.id, first, tunnel)
   }
 
 /** @throws {HivemindError} HIVE_NET_UNSUPPORTED, HIVE_NET_CUT */

@@ -6,7 +6,6 @@
 
 import { rmSync } from 'node:fs'
 import { isIP } from 'node:net'
-import { networkInterfaces } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
@@ -16,7 +15,8 @@ import type { Logger } from '../os/logging.ts'
 import { notifySupervisor } from '../os/readiness.ts'
 import type { Settings } from '../settings.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
-import { chooseAddresses, isLoopback, isWildcard, type NodeAddresses } from './node-addresses.ts'
+import type { NatDiscovery } from './nat-discovery.ts'
+import { chooseAddresses, isLoopback, isWildcard, type NodeAddresses, ownAddresses } from './node-addresses.ts'
 import type { PeerSearch } from './peer-search.ts'
 import type { ReachabilityCheck } from './reachability.ts'
 
@@ -32,6 +32,7 @@ interface AddressMonitorOptions {
     listen (): Promise<void>
   }
   readonly log: Pick<Logger, 'info' | 'warn'>
+  readonly nat: NatDiscovery
   readonly search: PeerSearch
   readonly reachability: ReachabilityCheck
   /** Throws if this node must not appear at these addresses. */
@@ -71,14 +72,19 @@ export class AddressMonitor {
   }
 
   start (): void {
+    const { search, nat, reachability, runtime } = this.#options
     this.#timer = setInterval(() => {
       void this.#follow()
-      void this.#options.search.run()
-      void this.#options.reachability.run()
+      void search.run()
+      void nat.run()
+      if (!nat.table.has(runtime.net.self)) void reachability.run()
     }, INTERVAL_MS).unref()
   }
 
-  stop (): void { clearInterval(this.#timer) }
+  stop (): void {
+    clearInterval(this.#timer)
+    this.#options.nat.stop()
+  }
 
   /**
    * Choose the addresses again, and use them.
@@ -118,7 +124,7 @@ export class AddressMonitor {
    */
   #isCurrent (): boolean {
     const { settings: { listen, advertise } } = this.#options
-    const present = new Set(Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)))
+    const present = new Set(ownAddresses())
     const isChosen = advertise === null && (listen === null || listen.some(address => isWildcard(hostOf(address))))
     const { listen: bound, advertise: advertised } = this.#addresses
     return [...bound, ...advertise === null ? advertised : []].map(hostOf).every(host =>

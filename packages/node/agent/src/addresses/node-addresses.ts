@@ -6,6 +6,7 @@
  */
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
+import { networkInterfaces } from 'node:os'
 import { DEFAULT_PORT, type HostNetwork, hostAddress, readHostNetwork, withPort } from '@hivemind/api/host-address'
 import { splitAddress } from '@hivemind/net'
 import type { Settings } from '../settings.ts'
@@ -21,6 +22,10 @@ export type Resolve = (host: string) => Promise<readonly string[]>
 export const isWildcard = (host: string): boolean => host === '0.0.0.0' || host === '::'
 
 export const isLoopback = (host: string): boolean => host === '::1' || host === 'localhost' || host.startsWith('127.')
+
+/** The IP addresses of all interfaces of this machine. */
+export const ownAddresses = (): readonly string[] =>
+  Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
 
 /**
  * Choose the addresses by the settings and the network of this machine. A known address is kept while the machine has

@@ -7,11 +7,11 @@
  */
 
 import { lookup } from 'node:dns/promises'
-import { networkInterfaces } from 'node:os'
 import { type ClusterId, HivemindError, type NodeId } from '@hivemind/base'
 import type { AddressConfirmation, Kernel, PreflightMessage } from '@hivemind/kernel'
 import { type Net, splitAddress } from '@hivemind/net'
 import { decodeJoinReply, encodeJoin } from '@hivemind/wire'
+import { ownAddresses } from './node-addresses.ts'
 
 const RETRY_MS = 15_000
 const DEADLINE_MS = 5_000
@@ -76,7 +76,7 @@ export const dialBack = (
 
 /** Whether all addresses belong to a host. A request from this machine may name any of its addresses. */
 async function areOfHost (addresses: readonly string[], host: string): Promise<boolean> {
-  const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
+  const own = ownAddresses()
   const isLocal = own.includes(host) || host.startsWith('127.')
   const found = await Promise.all(addresses.map(address =>
     lookup(splitAddress(address).host, { all: true }).catch(() => [])))

@@ -2,18 +2,24 @@
  * Calls between agents: requests that only the agent of another node can answer, and the search for a voter that
  * answers one.
  *
- * A handler yields its answer as JSON values, and waits while the caller does not read. A call is answered where it
- * arrives and never forwarded, so there are no loops.
+ * A handler yields its answer as JSON values, and waits while the caller does not read. A call to a member that cannot
+ * be dialled passes through one voter (forwarding.ts), and no further, so there are no loops.
  */
 import type { Duplex } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Claimant, errorFactory, HivemindError, type NodeId, SharedLimit, sharedErrors } from '@hivemind/base'
 import { type BulkWriter, type Net, type NetEvents, netErrorOf } from '@hivemind/net'
-import { decodeCall, decodeCallFrame, encodeCall, encodeCallFrame } from '@hivemind/wire'
+import { type CallMessage, decodeCall, decodeCallFrame, encodeCall, encodeCallFrame } from '@hivemind/wire'
+import {
+  acceptsForwarded, FORWARD, FORWARDED, forwardersTo, forwardsTo, isForwardable, type Membership, readWrappedCall,
+  unwrapTicket, wrapTicket
+} from './forwarding.ts'
 import { PEER_SHARES } from './shares.ts'
 
 /** @param signal - aborted when the caller does not want the answer any more */
 export type CallHandler = (input: unknown, from: NodeId, signal: AbortSignal) => AsyncGenerator<unknown, void, void>
+
+type Values = ReturnType<CallHandler>
 
 /** Calls of other agents that are answered at the same time. */
 const SERVED_MAX = 512
@@ -22,14 +28,31 @@ const IDLE_MS = 3_000
 /** Most calls are short, so one that finds no room waits for it. */
 const ROOM_WAIT = { tries: 20, pauseMs: 100 } as const
 
+/** Every agent answers it, so it shows whether a voter reaches a node. */
+const PATH_CHECK: CallMessage = { name: 'roll-call', input: null }
+
+/** A node counts as no admin, so that what passes through a voter leaves room for other calls. */
+const claimantOfNode = (id: NodeId): Claimant => ({ actor: `node ${id}`, isAdmin: false })
+
 const sharedErrorOf = errorFactory(sharedErrors)
 
 export class PeerCalls {
   readonly #handlers = new Map<string, CallHandler>()
   readonly #calls = new SharedLimit(PEER_SHARES.calls)
   readonly #tunnels = new SharedLimit(PEER_SHARES.tunnels)
+  readonly #forwardedCalls = new SharedLimit(PEER_SHARES.forwardedCalls)
+  readonly #forwardedTunnels = new SharedLimit(PEER_SHARES.forwardedTunnels)
+  readonly #membership: Membership | undefined
   #net: Net | null = null
   #served = 0
+  #turn = 0
+
+  /** @param membership - without it, nothing passes through a voter */
+  constructor (membership?: Membership) {
+    this.#membership = membership
+    this.handle(FORWARD, (...call) => this.#forward(...call))
+    this.handle(FORWARDED, (...call) => this.#answerForwarded(...call))
+  }
 
   /** Answer calls of a name. */
   handle (name: string, handler: CallHandler): void { this.#handlers.set(name, handler) }
@@ -37,7 +60,11 @@ export class PeerCalls {
   /** Create the network, and answer the calls that it receives. */
   connect (makeNet: (events: NetEvents) => Net): (events: Omit<NetEvents, 'onCall'>) => Net {
     return events => {
-      this.#net = makeNet({ ...events, onTunnel, onCall: async (...call) => await this.#receive(...call) })
+      this.#net = makeNet({
+        ...events,
+        onCall: async (...call) => await this.#receive(...call),
+        onTunnel: (from, frame, tunnel) => { this.#receiveTunnel(from, frame, tunnel).catch(() => tunnel.destroy()) }
+      })
       return this.#net
     }
   }
@@ -51,35 +78,74 @@ export class PeerCalls {
   async * call (
     to: NodeId, name: string, input: unknown, signal: AbortSignal, large = false
   ): AsyncGenerator<unknown, void, void> {
-    for await (const bytes of this.#runningNet().call(to, encodeCall({ name, input }), signal, large)) {
-      const frame = decodeCallFrame(bytes)
-      if (frame.type === 'error') throw new HivemindError(frame.error)
-      if (frame.type === 'value') yield frame.value
-    }
+    yield * this.#route(claimantOfNode(this.#runningNet().self), to, { name, input }, signal, large)
   }
 
   /** As `call`, within the share of a caller of the API. @throws {HivemindError} also HIVE_BUSY */
   async * callFor (
     claimant: Claimant, to: NodeId, name: string, input: unknown, signal: AbortSignal
   ): AsyncGenerator<unknown, void, void> {
-    const release = await this.#awaitRoom(claimant, to, signal)
-    signal.addEventListener('abort', release) // A caller that has left may never resume this generator.
-    try {
-      yield * this.call(to, name, input, signal)
-    } finally {
-      signal.removeEventListener('abort', release)
-      release()
+    yield * withinShare(this.#calls, claimant, to, signal, this.#route(claimant, to, { name, input }, signal))
+  }
+
+  /** If no voter reaches the node either, the direct call has the error that says most. */
+  async * #route (claimant: Claimant, to: NodeId, message: CallMessage, signal: AbortSignal, large = false): Values {
+    for (const voter of isForwardable(message) ? await this.#forwarders(to, signal) : []) {
+      let isAnswered = false
+      try {
+        for await (const value of this.#sendThrough(voter, claimant, to, message, signal)) {
+          isAnswered = true
+          yield value
+        }
+        return
+      } catch (error) { if (isAnswered || !(error instanceof HivemindError) || !isUnreached(error)) throw error }
+    }
+    yield * this.#send(to, message, signal, large)
+  }
+
+  /** The voters to try, which take turns at being the first; none if the node can be dialled. */
+  async #forwarders (to: NodeId, signal: AbortSignal): Promise<readonly NodeId[]> {
+    const voters = this.#membership === undefined ? [] : forwardersTo(this.#membership, to)
+    if (voters.length === 0 || await this.#runningNet().connectsPromptly(to, signal)) return []
+    const first = this.#turn++ % voters.length
+    return [...voters.slice(first), ...voters.slice(0, first)]
+  }
+
+  async * #send (to: NodeId, message: CallMessage, signal: AbortSignal, large = false): Values {
+    for await (const bytes of this.#runningNet().call(to, encodeCall(message), signal, large)) {
+      const frame = decodeCallFrame(bytes)
+      if (frame.type === 'error') throw new HivemindError(frame.error)
+      if (frame.type === 'value') yield frame.value
     }
   }
 
-  async #awaitRoom (claimant: Claimant, to: NodeId, signal: AbortSignal): Promise<() => void> {
-    for (let tries = 1; ; tries++) {
-      signal.throwIfAborted()
-      try {
-        return this.#calls.take(claimant, `node ${to}`)
-      } catch (error) { if (tries === ROOM_WAIT.tries) throw error }
-      await delay(ROOM_WAIT.pauseMs)
+  #sendThrough (voter: NodeId, claimant: Claimant, to: NodeId, message: CallMessage, signal: AbortSignal): Values {
+    const values = this.#send(voter, { name: FORWARD, input: { ...message, node: to } }, signal)
+    return withinShare(this.#calls, claimant, voter, signal, values)
+  }
+
+  /** On a voter. The origin is the peer of the connection, whatever the call says. */
+  async * #forward (given: unknown, origin: NodeId, signal: AbortSignal): Values {
+    const { node: to, ...message } = readWrappedCall(given)
+    this.#expectForwarding(to)
+    const claimant = claimantOfNode(origin)
+    const values = this.callFor(claimant, to, FORWARDED, { ...message, node: origin }, signal)
+    yield * withinShare(this.#forwardedCalls, claimant, to, signal, values)
+  }
+
+  #expectForwarding (to: NodeId): void {
+    if (this.#membership !== undefined && forwardsTo(this.#membership, to)) return
+    throw new HivemindError(netErrorOf('HIVE_NET_NOT_CONNECTED', 'this node is no voter with a connection to that one'))
+  }
+
+  /** The handler sees the origin as its caller, and so checks the rights of that node. */
+  async * #answerForwarded (given: unknown, peer: NodeId, signal: AbortSignal): Values {
+    const { node: origin, name, input } = readWrappedCall(given)
+    if (this.#membership === undefined || !acceptsForwarded(this.#membership, peer, origin)) {
+      const message = 'only a voter may forward a call, and only that of another admitted member'
+      throw new HivemindError(netErrorOf('HIVE_NET_REFUSED', message, { changed: 'no' }))
     }
+    yield * this.#handlerOf(name)(input, origin, signal)
   }
 
   /** The first value of an answer. */
@@ -94,6 +160,16 @@ export class PeerCalls {
    * @throws {HivemindError} HIVE_NET_*, HIVE_BUSY
    */
   async tunnel (claimant: Claimant, to: NodeId, ticket: string, signal: AbortSignal): Promise<Duplex> {
+    for (const voter of await this.#forwarders(to, signal)) {
+      const check = this.#sendThrough(voter, claimant, to, PATH_CHECK, signal)
+      const isReached = await check.next().then(() => true, () => false)
+      await check.return()
+      if (isReached) return await this.#openTunnel(claimant, voter, wrapTicket(to, ticket), signal)
+    }
+    return await this.#openTunnel(claimant, to, ticket, signal)
+  }
+
+  async #openTunnel (claimant: Claimant, to: NodeId, ticket: string, signal: AbortSignal): Promise<Duplex> {
     const release = this.#tunnels.take(claimant, `node ${to}`)
     try {
       return (await this.#runningNet().tunnel(to, Buffer.from(ticket), signal)).once('close', release)
@@ -101,6 +177,25 @@ export class PeerCalls {
       release()
       throw error
     }
+  }
+
+  /** The ticket is all the permission that the other node needs. */
+  async #receiveTunnel (from: NodeId, frame: Uint8Array, tunnel: Duplex): Promise<void> {
+    const { connectToRole, relay } = await import('./tunnel-relay.ts')
+    if (tunnel.destroyed) return
+    const text = Buffer.from(frame).toString()
+    const wrapped = unwrapTicket(text)
+    if (wrapped === null) return relay(tunnel, connectToRole(text))
+    const [{ to, ticket }, claimant, closed] = [wrapped, claimantOfNode(from), new AbortController()]
+    this.#expectForwarding(to)
+    tunnel.once('close', this.#forwardedTunnels.take(claimant, `node ${to}`)).once('close', () => closed.abort())
+    relay(tunnel, await this.#openTunnel(claimant, to, ticket, closed.signal))
+  }
+
+  #handlerOf (name: string): CallHandler {
+    const handler = this.#handlers.get(name)
+    if (handler !== undefined) return handler
+    throw new HivemindError(netErrorOf('HIVE_NET_UNSUPPORTED', `this agent knows no call "${name.slice(0, 40)}"`))
   }
 
   #runningNet (): Net {
@@ -114,10 +209,7 @@ export class PeerCalls {
     try {
       if (this.#served > SERVED_MAX)
         throw new HivemindError(sharedErrorOf('HIVE_BUSY', `${SERVED_MAX} calls of other agents are in progress`))
-      const handler = this.#handlers.get(name)
-      if (handler === undefined)
-        throw new HivemindError(netErrorOf('HIVE_NET_UNSUPPORTED', `this agent knows no call "${name.slice(0, 40)}"`))
-      await answer(handler(input, from, stream.signal), stream)
+      await answer(this.#handlerOf(name)(input, from, stream.signal), stream)
     } catch (error) {
       if (stream.signal.aborted || !(error instanceof HivemindError)) throw error
       await stream.write(encodeCallFrame({ type: 'error', error: error.details }))
@@ -127,11 +219,33 @@ export class PeerCalls {
   }
 }
 
-/** The ticket is all the permission that the other node needs. */
-function onTunnel (ticket: Uint8Array, tunnel: Duplex): void {
-  import('./tunnel-relay.ts')
-    .then(({ connectToRole, relay }) => relay(tunnel, connectToRole(Buffer.from(ticket).toString())))
-    .catch(() => tunnel.destroy())
+/** Begin a call once its claimant has room for it. @throws {HivemindError} HIVE_BUSY */
+async function * withinShare (
+  limit: SharedLimit, claimant: Claimant, to: NodeId, signal: AbortSignal, call: Values
+): Values {
+  const release = await awaitRoom(limit, claimant, to, signal)
+  signal.addEventListener('abort', release) // A caller that has left may never resume this generator.
+  try {
+    yield * call
+  } finally {
+    signal.removeEventListener('abort', release)
+    release()
+  }
+}
+
+async function awaitRoom (
+  limit: SharedLimit,
+  claimant: Claimant,
+  to: NodeId,
+  signal: AbortSignal
+): Promise<() => void> {
+  for (let tries = 1; ; tries++) {
+    signal.throwIfAborted()
+    try {
+      return limit.take(claimant, `node ${to}`)
+    } catch (error) { if (tries === ROOM_WAIT.tries) throw error }
+    await delay(ROOM_WAIT.pauseMs)
+  }
 }
 
 /** Send what a handler yields, and a sign of life while it yields nothing. */

@@ -10,5 +10,8 @@ export const ROLE_SHARES = {
 
 export const PEER_SHARES = {
   calls: { unit: 'calls from this agent', all: NET_LIMITS.callsMax, each: 12 },
-  tunnels: { unit: 'tunnels from this agent', all: NET_LIMITS.tunnelsMax, each: 20 }
+  tunnels: { unit: 'tunnels from this agent', all: NET_LIMITS.tunnelsMax, each: 20 },
+  // The part of these that a voter lends to other nodes.
+  forwardedCalls: { unit: 'forwarded calls', all: 10, each: 8, bindsRoot: true },
+  forwardedTunnels: { unit: 'forwarded tunnels', all: 16, each: 12, bindsRoot: true }
 } as const satisfies Record<string, Shares>

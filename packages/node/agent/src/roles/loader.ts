@@ -45,7 +45,7 @@ const replacements = (keys: readonly string[], facts: Readonly<Record<string, un
   ...Object.entries(facts).map(([key, value]) => ({ key, value: new Uint8Array(Buffer.from(JSON.stringify(value))) }))
 ]
 
-interface RoleLoaderOptions extends AgentContext, Pick<NodeServices, 'storage' | 'problems' | 'backup'> {
+interface RoleLoaderOptions extends AgentContext, Pick<NodeServices, 'storage' | 'problems' | 'backup' | 'behindNat'> {
   readonly secrets: { readonly ask: AskVoter, readonly audit: RolesOptions['audit'] }
   readonly broadcasts: Broadcasts
 }
@@ -96,7 +96,7 @@ export class RoleLoader {
       calls, storage: rest.storage, problems: rest.problems, backup: rest.backup, audit: secrets.audit,
       self: { id: kernel.self, name: kernel.name }, dataDirectory, log: this.#messages.beside(log), broadcasts,
       control: () => kernel.control, now: () => runtime.wallClock.now(), reach: async () => await this.reach(),
-      degraded: () => isDegraded(kernel),
+      degraded: () => isDegraded(kernel), behindNat: rest.behindNat,
       readSecret: async request => await secrets.ask('read', request, SECRET_MS),
       writeSecret: async request => await secrets.ask('write', request, SECRET_MS),
       isBlocked: role => isRoleBlocked(kernel, role),

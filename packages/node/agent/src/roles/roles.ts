@@ -93,7 +93,7 @@ export class Roles {
     })
     const reads = readRequests(node)
     this.#standby = new StandbyProcesses({
-      control, topics: node.topics, requests: new RoleRequests(reads),
+      control, topics: node.topics, behindNat: node.behindNat, requests: new RoleRequests(reads),
       start: async (role, events) => await this.inspection.start(role, events)
     })
     this.#checks = new ResourceChecks(control, this.#supervisors, this.#standby)
@@ -112,7 +112,7 @@ export class Roles {
   reconcile (): void {
     if (this.#stopped) return
     const { self } = this.#node
-    const [control, degraded] = [this.#node.control(), this.#node.degraded()]
+    const [control, degraded, behindNat] = [this.#node.control(), this.#node.degraded(), this.#node.behindNat()]
     this.#leases.update()
     this.code.reconcile()
     for (const enabled of control.roles.values()) {
@@ -120,7 +120,7 @@ export class Roles {
       const role = this.#rollingUpdate.versionToRun(enabled, supervisor)
       const fence = fenceOf(control, role.id, this.#node.self.id)
       if (fence === null) continue
-      const desired = { role, fence, leaseMs: this.#leases.untilMs(role), degraded, control }
+      const desired = { role, fence, leaseMs: this.#leases.untilMs(role), degraded, control, behindNat }
       if (supervisor?.isAsleep === false && needsLease(role) && desired.leaseMs > bootMs())
         this.#held.record(role.id, fence, supervisor.pid)
       if (this.#secrets.takeChanged(role.id)) supervisor?.again()

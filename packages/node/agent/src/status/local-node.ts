@@ -96,6 +96,10 @@ export interface LocalNode {
   precheck (draft: Draft): ErrorDetails | null
   /** Call every member, and find those that do not answer within seven seconds. */
   absentMembers (): Promise<readonly NodeId[]>
+  /** The members behind NAT, with the IP addresses of their routers. */
+  behindNat (): ReadonlyMap<NodeId, string>
+  /** Wait until a node that has just joined knows whether it is one of them. */
+  whenNatChecked (): Promise<void>
   /** Status of a role on this node; null when it does not run here. */
   roleStatus (name: string): LocalRoleStatus | null
   /** Why a role that this node lost could not clean up; empty if nothing has failed. */

@@ -24,6 +24,7 @@ export function statusOf (source: Pick<StatusSource, 'node'>): Status {
     self, name, phase, cluster, epoch, lineage, degraded, degradedReason, leader, term, commitIndex, appliedIndex,
     lastIndex, snapshotIndex, stateHash
   } = view
+  const observedAddress = source.node.behindNat().get(self)
   const shutOut = view.members.filter(({ id }) => isShutOut(source.node.control(), id)).map(one => one.name).sort()
   return {
     id: self, name, phase, health: healthOf(view), cluster, epoch, lineage, degraded, degradedReason, leader,
@@ -33,6 +34,7 @@ export function statusOf (source: Pick<StatusSource, 'node'>): Status {
     members: membersOf(view),
     unmet: unmetNow(source),
     addressErrors: addressErrorsOf(view, source.node.agentStatus()),
+    ...observedAddress && { observedAddress },
     joinsWaiting: view.requests.filter(({ status }) => status === 'waiting').length,
     ...shutOut.length > 0 && { shutOut },
     events: view.eventCount,

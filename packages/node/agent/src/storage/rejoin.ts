@@ -39,7 +39,7 @@ const REJOIN_FILE = 'rejoin.json'
 const PEERS_MAX = 64
 /** Files and directories that contain the state of the cluster. */
 const STATE = [
-  'wal', 'db', 'member.json', 'peers.json', 'failures.json', 'repair.json', QUARANTINE_FILE
+  'wal', 'db', 'member.json', 'peers.json', 'failures.json', 'nat.json', 'repair.json', QUARANTINE_FILE
 ] as const
 
 export interface Rejoin {

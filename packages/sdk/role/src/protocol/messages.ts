@@ -59,6 +59,7 @@ const member = z.object({
   isVoter: z.boolean().optional(), joinedIndex: index.optional(), isDraining: z.boolean().optional(),
   drainedIndex: index.optional(), failedIndex: index.optional(), failedAt: z.number().optional(),
   isStopped: z.boolean().optional(), isShutOut: z.boolean().optional(), hasData: z.boolean().optional(),
+  isBehindNat: z.boolean().optional(), observedAddress: text.optional(),
   tags: z.record(z.string(), z.string()).optional()
 })
 /** The input of `CHECK_RESOURCE`. Earlier releases neither send nor read `write`. */

@@ -16,7 +16,7 @@ const IDLE_MS = 60_000
 /** For so long a process that could not load its role is not started again. */
 const FAILED_MS = 10_000
 
-interface StandbyOptions extends Pick<NodeServices, 'control' | 'topics'> {
+interface StandbyOptions extends Pick<NodeServices, 'control' | 'topics' | 'behindNat'> {
   /** Answers what a standby process may request: to read a resource, or the role's events. */
   readonly requests: Pick<RoleRequests, 'answer'>
   /** Start a process that loads the code of a role. */
@@ -116,9 +116,9 @@ class StandbyProcess {
   }
 
   async #sendUpdates (process: RoleProcess): Promise<void> {
-    const { control, topics } = this.#options
+    const { control, topics, behindNat } = this.#options
     for (;;) {
-      const rows = this.#updates.next(control(), topics, this.#watches)
+      const rows = this.#updates.next(control(), topics, this.#watches, behindNat())
       if (rows === null) return
       process.send(rows)
       if (!process.keepsUp) await new Promise<void>(resolve => { this.#notifyDrained = resolve })

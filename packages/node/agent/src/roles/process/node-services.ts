@@ -10,6 +10,7 @@ import type { Publication } from '@hivemind/feed'
 import type { Answer, EndedGrant, Request } from '@hivemind/kernel'
 import type { ClusterProblems } from '@hivemind/role/protocol'
 import type { Wal } from '@hivemind/wal'
+import type { NatTable } from '../../addresses/nat-table.ts'
 import type { Audit } from '../../audit/audit-log.ts'
 import type { Broadcasts } from '../../calls/broadcasts.ts'
 import type { PeerCalls } from '../../calls/peer-calls.ts'
@@ -42,6 +43,7 @@ export interface NodeServices {
   readonly silentMs: (member: NodeId, timeoutMs: number) => Promise<number | null>
   readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>, readonly db: Pick<Db, 'eventsByType'> }
 
+  readonly behindNat: () => NatTable
   readonly topics: Topics
   /** Replace all facts of this node on a topic. */
   readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void

@@ -21,6 +21,7 @@ import {
 } from '@hivemind/control'
 import type { StoredContents } from '@hivemind/feed'
 import { type FeedRow, type FromAgent, type MemberRow, type ResourceRow, ROWS_MAX } from '@hivemind/role/protocol'
+import { type NatTable, NO_NAT } from '../../addresses/nat-table.ts'
 import { parseFacts } from '../../facts/observations.ts'
 import type { RoleProcess } from './role-process.ts'
 
@@ -48,6 +49,7 @@ interface SentMember {
   readonly failure: Failure | undefined
   readonly publishes: readonly string[]
   readonly isOccupied: boolean
+  readonly observedAddress: string | undefined
 }
 
 /** What one role process was sent, and what it still lacks. */
@@ -62,8 +64,10 @@ export class StateUpdates {
   #capabilities = ''
 
   /** The next message with rows that the role lacks, which count as sent; null when it has all. */
-  next (control: WatchedState, topics: Topics, watches: Role['watches']): Rows | null {
-    const members = watches.members ? this.#memberChanges(control, watches.feeds ?? []) : { put: [], drop: [] }
+  next (control: WatchedState, topics: Topics, watches: Role['watches'], behindNat = NO_NAT): Rows | null {
+    const members = watches.members
+      ? this.#memberChanges(control, watches.feeds ?? [], behindNat)
+      : { put: [], drop: [] }
     const resources = this.#resourceChanges(control, watches.resources)
     const feeds = this.#feedChanges(topics, watches.feeds ?? [])
     const lineage = watches.resources.length === 0 ? '' : String(control.lineage)
@@ -77,7 +81,7 @@ export class StateUpdates {
     return hasAll ? null : { type: 'rows', ...changed, members, resources, feeds }
   }
 
-  #memberChanges (control: WatchedState, topics: readonly string[]): Changes<MemberPut> {
+  #memberChanges (control: WatchedState, topics: readonly string[], behindNat: NatTable): Changes<MemberPut> {
     const changes: Changes<MemberPut> = { put: [], drop: [] }
     const publishers = topics.map(topic => publishingRoles(control, topic))
     const sent = this.#members
@@ -89,16 +93,17 @@ export class StateUpdates {
       const publishes = topics.filter((_, at) =>
         publishers[at]?.some(role => fenceOf(control, role, member.id) !== null) === true)
       const isOccupied = hasData(control, member.id)
+      const observedAddress = behindNat.get(member.id)
       const isSame = before?.member === member && before.failure === failure && before.isOccupied === isOccupied
-      if (isSame && before.publishes.join() === publishes.join()) continue
-      sent.set(member.id, { member, failure, publishes, isOccupied })
+      if (isSame && before.observedAddress === observedAddress && before.publishes.join() === publishes.join()) continue
+      sent.set(member.id, { member, failure, publishes, isOccupied, observedAddress })
       const { id, name, addresses, wanted, joinedIndex, drainedIndex, tags } = member
       changes.put.push({
         id, name, addresses: [...addresses], reachable, publishes, joinedIndex, isVoter: wanted === 'voter',
         ...drainedIndex && { drainedIndex }, ...failure && { failedIndex: failure.index, failedAt: failure.at },
         isDraining: drainedIndex !== undefined, ...tags === undefined ? {} : { tags: { ...tags } },
         ...isOccupied ? { hasData: true } : {}, ...failure?.stopped && { isStopped: true },
-        ...member.shutOutEpoch && { isShutOut: true }
+        ...member.shutOutEpoch && { isShutOut: true }, ...observedAddress && { isBehindNat: true, observedAddress }
       })
     }
     if (sent.size > control.members.size) takeRemoved(sent, control.members, changes.drop)
@@ -192,10 +197,10 @@ export class StateSender {
 
   /** @returns whether it has all rows. While it lags nothing is sent */
   sendRows (
-    process: Pick<RoleProcess, 'keepsUp' | 'send'>, topics: Topics, { control, role }: DesiredState
+    process: Pick<RoleProcess, 'keepsUp' | 'send'>, topics: Topics, { control, role, behindNat }: DesiredState
   ): boolean {
     while (process.keepsUp) {
-      const rows = this.#updates.next(control, topics, role.watches)
+      const rows = this.#updates.next(control, topics, role.watches, behindNat)
       if (rows === null) return true
       this.#notice(rows)
       process.send(rows)
@@ -232,5 +237,6 @@ export interface DesiredState {
   /** End of this node's lease by `bootMs`; `Infinity` for a role without one, 0 while the role must not work. */
   readonly leaseMs: number
   readonly degraded: boolean
+  readonly behindNat: NatTable
   readonly control: WatchedState & Pick<Control, 'appliedIndex' | 'cluster'>
 }

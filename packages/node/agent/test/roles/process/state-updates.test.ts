@@ -100,3 +100,15 @@ t.test('a role learns of each failure of a member, also if it has missed the ret
   t.match(rowAfter({ index: 9, at: 90 }), { failedIndex: 9, failedAt: 90, isStopped: undefined })
   t.match(rowAfter({ stopped: true, returned: {} }), { reachable: true, failedAt: undefined, isStopped: undefined })
 })
+
+t.test('a role learns that a member is behind NAT, and each new address of its router', async t => {
+  const [control, updates, id] = [start(), new StateUpdates(), nodeId('12D3KooWb')]
+  control.members.set(id, { id, name: 'b', addresses: [] } as never)
+  const rowsAfter = (...routers: string[]): unknown =>
+    updates.next(control, () => new Map(), { members: true, resources: [] }, new Map(routers.map(one => [id, one])))
+      ?.members.put.map(({ isBehindNat, observedAddress }) => [isBehindNat, observedAddress])
+  t.strictSame(rowsAfter('203.0.113.7'), [[true, '203.0.113.7']])
+  t.equal(rowsAfter('203.0.113.7'), undefined)
+  t.strictSame(rowsAfter('203.0.113.8'), [[true, '203.0.113.8']])
+  t.strictSame(rowsAfter(), [[undefined, undefined]])
+})

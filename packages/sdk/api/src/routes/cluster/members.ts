@@ -36,6 +36,8 @@ const member = z.object({
   addressError: z.string().optional().meta({
     description: 'Why this agent cannot reach the advertised addresses, although the member is connected.'
   }),
+  behindNat: z.boolean().optional().meta({ description: 'True if it is behind NAT, and cannot be dialled.' }),
+  observedAddress: z.string().optional().meta({ description: 'Behind NAT: the IP address of its router.' }),
   joinedIndex: index,
   joinedEpoch: epoch,
   joinedAt: time

@@ -77,6 +77,8 @@ export const status = z.object({
       description: 'Connected members that this agent cannot reach at their advertised addresses, and this one if ' +
         'others cannot reach it; at most 16.'
     }),
+  observedAddress: z.string().optional()
+    .meta({ description: 'The IP address of the router of this node; absent unless it is behind NAT.' }),
   problems: problemSummary.optional().meta({ description: 'Releases before 0.1.2 do not send it.' }),
   joinsWaiting: count,
   events: count,

@@ -126,6 +126,7 @@ function memberOf ({ node, tickMs }: Service): (member: MemberView) => Member {
       joinedAt, tags = {}, drainedIndex, shutOut
     } = member
     const peer = peers.get(id)
+    const observedAddress = node.behindNat().get(id)
     return {
       id, name, addresses: [...addresses], version, role, roles: rolesHeldBy(node.control(), id),
       ...(Object.keys(tags).length === 0 ? {} : { tags: { ...tags } }),
@@ -133,6 +134,7 @@ function memberOf ({ node, tickMs }: Service): (member: MemberView) => Member {
       ...shutOut && { shutOut }, sinceMs: conditionTicks * tickMs,
       connected: peer?.connected ?? false, remoteAddress: peer?.remoteAddress ?? '', rttMs: peer?.rttMs ?? null,
       ...(peer?.addressError === undefined ? {} : { addressError: peer.addressError }),
+      ...observedAddress && { behindNat: true, observedAddress },
       joinedIndex, joinedEpoch, joinedAt: timeText(joinedAt)
     }
   }

@@ -10,6 +10,7 @@ export const handlers: HandlersOf<'status'> = {
   async 'status' (call) {
     const problems = await problemSummary(call, stepMarker(askerOf(call), call.node.control()))
     await awaitElection(call.node, TIMES.degradedTicks, call.deadlineMs) // The verdict DEGRADED is never delayed.
+    await call.node.whenNatChecked()
     return one(call, 'Status', { ...statusOf(call), problems })
   }
 }
