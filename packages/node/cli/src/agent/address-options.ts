@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises'
 import { createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { DEFAULT_PORT, hostAddress } from '@hivemind/api/host-address'
-import { LIMITS, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
+import { type ErrorDetails, LIMITS, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
 import { parsedBy, usageError } from '@hivemind/command'
 import type { AgentSettings } from '@hivemind/command/local-agent'
 
@@ -18,7 +18,7 @@ export const addressOptions = {
   },
   advertise: {
     kind: 'text', value: 'ADDR',
-    about: 'Address at which other nodes reach this one, as host[:port], if it differs: behind NAT or in a container. ' +
+    about: 'Address at which other nodes reach this one, as host[:port], if it differs: through a forwarded port. ' +
       'A host name is allowed.'
   }
 } as const
@@ -76,12 +76,27 @@ export async function assertReachable (
     const found = await lookup(host).catch(() => null) // The join itself reports an unknown name.
     if (found === null || LOOPBACK.test(withPort(found.address, 0)) || own.has(found.address)) continue
     throw usageError(`${peer} is on another machine, from where nodes cannot reach ${advertise.join(', ')}`,
-      'Choose an address of this machine with --listen, or leave it out. Behind NAT, add --advertise.')
+      'Choose an address of this machine with --listen, or leave it out. For a forwarded port, add --advertise.')
   }
 }
 
 /** Where an agent listens without `--listen`: at the address of the default route. */
 export const defaultAddress = (): string => withPort(hostAddress() ?? '127.0.0.1', DEFAULT_PORT)
+
+/**
+ * A peer that does not answer over IPv6 may well run, since an agent listens only on IPv4 if its machine has both.
+ *
+ * @param own - the address of this machine, which is one of IPv6 only if it has no other
+ */
+export function explainIpv6 (error: ErrorDetails, peers: readonly string[], own = defaultAddress()): ErrorDetails {
+  const isIpv6 = (address: string): boolean => address.startsWith('[')
+  const isUnanswered = error.code === 'HIVE_JOIN_UNREACHABLE' || error.code === 'HIVE_LOOK_CONNECT'
+  if (!isUnanswered || !(isIpv6(own) || peers.every(isIpv6))) return error
+  const hint = `${isIpv6(own) ? 'This machine has only IPv6, and an' : 'An'} agent listens only on IPv4 by default. ` +
+    `Stop the agent of each voter in turn, and run there: hivemind agent start --listen '[::]:${DEFAULT_PORT}' ` +
+    "--advertise 'IPV4,[IPV6]'. Then join through an IPv6 address."
+  return { ...error, hint }
+}
 
 /**
  * Check that the listen addresses are free before anything is written.

@@ -10,7 +10,7 @@ import { type Check, type CheckRow, capabilities, check, checksText, missingText
 import { readText } from '@hivemind/command/input'
 import { removeSettings, runOffline, stopAgents } from '@hivemind/command/local-agent'
 import { bar, errorFromProblem, formatCount, formatDuration, type Progress } from '@hivemind/command/output'
-import { addressSettings, assertReachable, checkedAddresses } from '../../agent/address-options.ts'
+import { addressSettings, assertReachable, checkedAddresses, explainIpv6 } from '../../agent/address-options.ts'
 import {checkedName, cleanUpAndThrow, defaultName, newAgentOptions, settingsFrom,
   startNewAgent, waitUntilAnswering
 } from '../../agent/first-start.ts'
@@ -80,11 +80,14 @@ export const join = defineCommand({
       const client = await waitUntilAnswering(context, dataDir, started, options.wait)
       if (options.detach) return showDetached(context, started, await client.status())
       const status = await followJoin(context, client, started, token, options.wait)
+      tellOfNat(context, status, options.voter)
       if (options.voter) await waitForVoterChange(context, client, status, 'voter', options.wait)
       if (options.voter && replaces) adviseRotation(context, `the former ${status.name}, if it voted,`)
       return showJoined(context, client, started, status)
     } catch (error) {
-      return cleanUpAndThrow(dataDir, started, error)
+      const isUnreached = error instanceof HivemindError && error.code === 'HIVE_JOIN_UNREACHABLE'
+      const explained = isUnreached ? new HivemindError(explainIpv6(error.details, peers)) : error
+      return cleanUpAndThrow(dataDir, started, explained)
     }
   }
 })
@@ -97,6 +100,13 @@ function warnOfUnverifiedPeer (context: Context, token: JoinTokenText | null, cl
     context.progress.hint('this node joins the cluster of whoever answers at PEER; name the right one with --cluster ID')
   if (token !== null && !isSignedToken(token.id))
     context.progress.hint('this join token was made for release 0.1.0, so whoever answers at PEER can use it as well')
+}
+
+function tellOfNat ({ progress }: Context, { name, observedAddress }: Status, isVoter: boolean): void {
+  if (observedAddress === undefined) return
+  progress.done(`behind NAT, seen as ${observedAddress}; this node dials the voters, and needs no open port`)
+  if (isVoter)
+    progress.hint(`a node behind NAT should not vote, since other voters cannot dial it: hivemind cp remove ${name}`)
 }
 
 /** Check a join without starting the agent, writing anything or using the token. */
@@ -365,7 +375,8 @@ export function peerChecks (probe: PeerProbe, asked: JoinRequestOptions): Check[
 }
 
 function probeRows (probe: PeerProbe, asked: JoinRequestOptions): CheckRow[] {
-  const { address, resolved, connectMs, id, roundTripMs, shown, trouble } = probe
+  const { address, resolved, connectMs, id, roundTripMs, shown } = probe
+  const trouble = probe.trouble && explainIpv6(probe.trouble, [address])
   const ends = (name: string): CheckRow =>
     [name, 'failing', trouble === null ? 'no response' : `${trouble.code}: ${trouble.message}`, trouble?.hint ?? '']
   const rows: CheckRow[] = []
@@ -418,8 +429,11 @@ function addressRows ({ shown, listenError }: PeerProbe): CheckRow[] {
   if (shown?.address === undefined) return []
   const { result, reason } = shown.address
   if (result === 'reached') return [['address', 'ok', 'the peer reaches this node at its advertised address']]
-  const found = result === 'unreached' ? 'the peer cannot reach this node at its advertised address' : 'not checked'
-  return [['address', 'warning', `${found}: ${reason}`,
+  if (result === 'unchecked') {
+    return [['address', 'warning', `not checked: ${reason}`,
+      'Behind NAT this is expected, and only a voter needs an open port. Otherwise choose the address with --advertise.']]
+  }
+  return [['address', 'warning', `the peer cannot reach this node at its advertised address: ${reason}`,
     'Open the port in the firewall of this node, or choose the address with --advertise.']]
 }
 

@@ -198,6 +198,7 @@ function memberChecks (status: Status, meta: Meta): CheckRow[] {
     byRule('unreachable', 'members',
       members.unreachable > 0 ? `unreachable: ${members.names.join(', ')}` : `all ${members.total} reachable`)
   ]
+  if (status.observedAddress !== undefined) rows.push(natRow(status))
   for (const { name, addresses, error } of addressErrors) {
     const from = name === status.name ? 'by other nodes' : 'from here'
     rows.push([`address of ${name}`, 'warning', `${addresses.join(', ')} cannot be reached ${from}: ${error}`,
@@ -210,6 +211,18 @@ function memberChecks (status: Status, meta: Meta): CheckRow[] {
       'Approve or deny them: hivemind join-request list.'])
   }
   return rows
+}
+
+function natRow ({ name, observedAddress, source }: Status): CheckRow {
+  const found = `this node is behind NAT, seen as ${observedAddress}`
+  return source.mode === 'raft'
+    ? [
+        'NAT',
+        'warning',
+        `${found}, so other voters cannot dial it`,
+        `Let another node vote: hivemind cp remove ${name}.`
+      ]
+    : ['NAT', 'ok', `${found}; it needs no open port`]
 }
 
 /** Version, clock, disk and load of the agent. */

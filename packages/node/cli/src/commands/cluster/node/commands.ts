@@ -1,7 +1,7 @@
 /** `hivemind node`: shows, changes, drains and removes the nodes of the cluster. */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import type { Process } from '@hivemind/api'
+import type { Member, Process } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
 import { announce, confirm, parseTags, selectorOption } from '@hivemind/command/input'
@@ -68,7 +68,7 @@ export const nodeShow = defineCommand({
         ['roles', printable(rolesText(member))],
         ...member.role === '' ? [] : [['label', printable(member.role)] as const],
         ['tags', tagsText(member.tags)],
-        ['addresses', printable(`${member.addresses.join(', ')}${unreached(member.addressError)}`)],
+        ['addresses', printable(`${member.addresses.join(', ')}${addressNote(member)}`)],
         [
           'connection',
           member.connected
@@ -84,7 +84,10 @@ export const nodeShow = defineCommand({
   }
 })
 
-const unreached = (error: string | undefined): string => error === undefined ? '' : ` (not reached from here: ${error})`
+function addressNote ({ observedAddress, addressError }: Member): string {
+  if (observedAddress !== undefined) return ` (behind NAT, seen as ${observedAddress})`
+  return addressError === undefined ? '' : ` (not reached from here: ${addressError})`
+}
 
 export const nodeTree = defineCommand({
   name: 'node tree',

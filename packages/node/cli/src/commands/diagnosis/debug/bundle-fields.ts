@@ -18,7 +18,8 @@ export const FIELDS = {
   peers: 'id connected rttMs',
   host: `at host.virtualisation host.container os.name os.version os.kernel os.architecture cpu.model cpu.* memory.*
     disks.bytes disks.rotational filesystems.type filesystems.bytes`,
-  members: '* id name addresses version draining wanted raft condition stopped connected remoteAddress joinedAt',
+  members: `* id name addresses version draining wanted raft condition stopped connected remoteAddress observedAddress
+    joinedAt`,
   controlPlane: 'id name raft wanted standing condition match lag',
   problems: 'role type severity since nodes nodeCount',
   settings: 'key value standard',
