@@ -11,6 +11,7 @@ import {
   type PipeOptions, refusedIn, requestIn,runPipe, runTerminal, type SendOptions, sendCommand, showAnswer
 } from '@hivemind/command/roles'
 import { ROLE_CLIENTS } from '../generated/role-clients.ts'
+import { csvOptions, csvText } from './csv.ts'
 import { askFirstHolder, showAllHolders } from './holders.ts'
 import { type Field, inputOf, inTermsOfOptions, listedOptions, nameOptions, unlistedOptions } from './options.ts'
 
@@ -81,6 +82,7 @@ const standardOptions = (command: OverriddenCommand): OptionTable => ({
   ...(destructionOf(command, []) !== null || command.riskyFlag !== undefined || command.announces === true) &&
     { yes: yesOption },
   ...command.pipe !== undefined && { 'no-tty': noTtyOption },
+  ...command.csvColumns !== undefined && csvOptions,
   on: onOption
 })
 
@@ -104,7 +106,8 @@ async function runCommand (
   const ask = async (on = how.on): Promise<RoleReply> => await send(context, role, command, input, { ...how, on })
   const request = async (): Promise<RoleReply> =>
     holders.length === 0 ? await ask() : await askFirstHolder(context, holders, ask)
-  const text = answerTextOf(command)
+  const columns = context.globals.output === 'csv' ? command.csvColumns?.(input) : undefined
+  const text = columns === undefined ? answerTextOf(command) : csvText(context, columns, command.notes, how.on)
   if (context.globals.watch) {
     return await showOrWatch(context, async () => {
       const reply = await request()

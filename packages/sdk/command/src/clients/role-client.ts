@@ -38,6 +38,8 @@ export interface CommandOverride {
   readonly riskyFlag?: { readonly flag: string, readonly action: string }
   /** Replaces the way in which the command is sent to its role. */
   readonly send?: typeof sendCommand
+  /** Offers `-o csv`, with these fields of the answer. The first one is the name of the row. */
+  readonly csvColumns?: (input: Readonly<Record<string, unknown>>) => readonly string[]
 }
 
 /** What the command line offers to the commands of a client. */
