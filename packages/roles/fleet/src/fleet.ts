@@ -11,6 +11,7 @@ import { hasObstacle } from './compat.ts'
 import { type Config, hasProvider } from './config.ts'
 import { LoadLog } from './demand/load-log.ts'
 import { recordLineage, updateMarks } from './machines/machine-records.ts'
+import { OrphanWatch } from './machines/orphans.ts'
 import { needsConfirmation } from './machines/ownership.ts'
 import { PriceList } from './machines/price-list.ts'
 import { Provisioner } from './machines/provisioner.ts'
@@ -37,7 +38,7 @@ export interface FleetEnvironment {
 /** A new holder reads this many recorded decisions, to learn at which load each pool has grown. */
 const HISTORY_MAX = 1_000
 
-interface ProviderState { readonly provisioner: Provisioner, readonly prices: PriceList }
+interface ProviderState { readonly provisioner: Provisioner, readonly prices: PriceList, readonly orphans: OrphanWatch }
 
 export class Fleet {
   readonly #environment: FleetEnvironment
@@ -58,7 +59,8 @@ export class Fleet {
     this.#waits = new WaitLog(reportSeconds * 1_000, this.loads)
     this.#providers = new Map(Object.keys(providers).map(name => {
       const prices = new PriceList(environment.now)
-      return [name, { provisioner: new Provisioner(environment.now, this.#reports, prices), prices }]
+      const provisioner = new Provisioner(environment.now, this.#reports, prices)
+      return [name, { provisioner, prices, orphans: new OrphanWatch() }]
     }))
     this.#budgetWatch = new BudgetWatch(environment)
     this.scaler = new Scaler({
@@ -125,11 +127,19 @@ export class Fleet {
     this.loads.of(pool, view).history.add(point, now)
   }
 
-  async #provision (name: ProviderName, { provisioner, prices }: ProviderState, context: FleetContext): Promise<void> {
+  /** An unused provider may well lack a token, so its errors are no problem. */
+  async #searchUnused (name: ProviderName, orphans: OrphanWatch, context: FleetContext): Promise<void> {
+    const list = async () => await (await this.#environment.openProvider(name, context)).list(context.cluster.id)
+    await orphans.searchUnused(list, context.view.machines, this.#environment.now())
+      .catch((error: Error) => context.log('debug', `${name} cannot be searched for orphans: ${error.message}`))
+  }
+
+  async #provision (name: ProviderName, state: ProviderState, context: FleetContext): Promise<void> {
+    const { provisioner, prices, orphans } = state
     const { view } = context
     const machines = view.machines.filter(({ provider }) => provider === name)
     const pools = view.pools.filter(({ provider }) => provider === name)
-    if (machines.length + pools.length === 0) return
+    if (machines.length + pools.length === 0) return await this.#searchUnused(name, orphans, context)
     // The problem `provider-refuses` reports the errors of a provider, and the next round tries again.
     const fail = (error: Error, isProviders = error instanceof ProviderError): null => {
       const isNew = this.#failures.get(name)?.message !== error.message
@@ -149,6 +159,8 @@ export class Fleet {
       else this.#failures.set(name, { message: provisioner.refusal, isProviders: true })
     } catch (error) {
       fail(error as Error)
+    } finally {
+      if (provisioner.listing !== null) orphans.observe(provisioner.listing.instances, view.machines)
     }
   }
 
@@ -167,13 +179,14 @@ export class Fleet {
     }
   }
 
-  /** The problems of missing spares, stopped refreshes, unchecked ports, and machines that are hidden or stay. */
+  /** The problems of missing spares, stopped refreshes, unchecked ports, and hidden, orphaned or staying machines. */
   obstacles (view: FleetView): readonly Problem[] {
     const leaving = view.machines.filter(isLeaving).map(({ name, reason: why }) => ({ name, why }))
     const hidden = view.machines.filter(one => this.isHidden(one))
     return [
       ...hiddenProblems(hidden), ...view.pools.flatMap(pool => this.#obstaclesOf(pool, view)),
       ...dataProblems(leaving, view), ...stalledDrains(view, this.#environment.now()),
+      ...[...this.#providers].flatMap(([provider, { orphans }]) => orphans.problems(provider)),
       ...[...this.#failures].flatMap(([provider, failure]) => leftoverRefusals(view, provider, failure))
     ]
   }

@@ -1,7 +1,8 @@
 /** The types of problems that the role reports. Pure. */
 import { type CommandWords, defineProblem, hivemind, problemFactory, type Step, step } from '@hivemind/role'
+import { monthOf } from '@hivemind/system'
 import { PROVIDERS } from './pool.ts'
-import { amountText, monthOf } from './spending.ts'
+import { amountText } from './spending.ts'
 
 /** A machine is usually ready in a minute or two. */
 export const LATE_MINUTES = 5
@@ -117,6 +118,19 @@ export const problemTypes = {
       `machine ${machine} is still there ${LATE_MINUTES} minutes after its deletion began, and keeps its place`,
     remedy: ({ provider }) =>
       [step(`Unless its node has data of guests, look at ${provider} whether it is locked, and delete it there.`)]
+  }),
+
+  'machine-orphaned': defineProblem({
+    about: ['provider'], severity: 'warning', afterMs: 60_000,
+    meaning: 'A machine has the label of this cluster, but is not in the log. It costs money, and no budget counts it.',
+    advice: 'Read `fleet orphans`, and delete it at the provider.',
+    cause: ({ machine, provider, others }: AtProvider & { others: number }) =>
+      `${provider} charges for machine ${machine}${others > 0 ? ` and ${others} more` : ''}, ` +
+      'which this cluster has labelled but does not manage',
+    remedy: ({ provider }) => [
+      step('List such machines (', hivemind`fleet orphans`, '),'),
+      step(`and delete them at ${provider}, unless they have users or belong to a copy of this cluster.`)
+    ]
   }),
 
   'machine-not-listed': defineProblem({

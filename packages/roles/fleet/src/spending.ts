@@ -4,6 +4,7 @@
  * Pure. Amounts are in cents of the provider's currency. A budget counts what the present machines will cost until the
  * end of the month, so it is never exceeded while they stay.
  */
+import { monthOf } from '@hivemind/system'
 import * as z from 'zod'
 import type { MachineDefinition, Pool } from './pool.ts'
 
@@ -30,7 +31,6 @@ const HOURS = 672
 
 export const amountText = (cents: number): string => (cents / 100).toFixed(2)
 
-export const monthOf = (now: number): string => new Date(now).toISOString().slice(0, 7)
 export const monthStart = (now: number, later = 0): number => {
   const date = new Date(now)
   return Date.UTC(date.getUTCFullYear(), date.getUTCMonth() + later)
@@ -76,6 +76,15 @@ export function spendingOf (
   const own = machines.filter(one => (pool === null || one.pool === pool) && !counted.includes(one.name))
   const sum = (until: number): number => own.reduce((all, machine) => all + costUntil(machine, until, now), gone)
   return { spent: sum(now), committed: sum(monthStart(now, 1)) }
+}
+
+/** What each pool costs in a whole month, if the machines stay. The ledger must not be of a later month. */
+export function costsIn (month: string, machines: readonly BilledMachine[], known: Ledger): Ledger['cents'] {
+  const start = Date.parse(month)
+  const pools = new Set([...Object.keys(known.cents), ...machines.map(({ pool }) => pool)])
+  const uncounted = machines.filter(({ name }) => !known.counted.includes(name))
+  const costs = Array.from(pools, pool => [pool, spendingOf(pool, uncounted, known, start).committed] as const)
+  return Object.fromEntries(costs.filter(([, cents]) => cents > 0))
 }
 
 /** A budget a month, and the machines that it is for. */

@@ -22,6 +22,7 @@ import {
 import {
   addressesOf, type Context, type FeedRow, type MemberRow, type ResourceRow, type RoleState
 } from '@hivemind/role'
+import { MONTH_PATTERN } from '@hivemind/system'
 import type { Config } from './config.ts'
 import { readMarks } from './marks.ts'
 import { MACHINES, type MachineRow, POOLS, type PoolRow, poolProblem } from './pool.ts'
@@ -73,6 +74,8 @@ export interface FleetView {
   readonly confirmedLineage: string | undefined
   /** Costs of machines that are gone. */
   readonly ledger: Ledger
+  /** Costs of the months before that of the ledger. */
+  readonly closedMonths: readonly ResourceRow[]
   readonly pools: readonly PoolRow[]
   readonly machines: readonly MachineRow[]
   readonly nodes: readonly NodeRow[]
@@ -115,6 +118,7 @@ export function selectView ({ members, resources, feeds, lineage }: RoleState): 
     lineage: lineage || FIRST_LINEAGE,
     confirmedLineage: spending?.tags[LINEAGE_TAG],
     ledger: ledger.safeParse(spending?.definition).data ?? ledger.parse({}),
+    closedMonths: resources.filter(({ kind, name }) => kind === SPENDING_KIND && MONTH_PATTERN.test(name)),
     poolNames: [...names, ...poolRows.flatMap(({ id }) => oldNames.get(id) ?? [])],
     pools: pools.flatMap(read => 'problem' in read ? [] : [read]),
     invalid: pools.filter(read => 'problem' in read),

@@ -89,6 +89,7 @@ const Budgets = ({ pool }: { readonly pool?: string }): JSX.Element =>
     <Loaded result={useQuery(queries.budgets)}>
       {all => {
         const rows = all.filter(row => pool === undefined || row.pool === pool || row.pool === 'all')
+          .filter(({ budget }) => budget !== '')
         return rows.length > 0
           ? <ul class='items'>{rows.map(row => <Budget key={row.pool} row={row} />)}</ul>
           : <Empty title='No budget limits it' command={['pool', 'change', pool ?? 'NAME', '--budget', '200']} />

@@ -42,7 +42,7 @@ export class BudgetWatch {
       for (const notice of dueNotices(channel, context.cluster, uses, presentLedger(context.view.ledger, now))) {
         try {
           if (!await this.#notify(channel, notice, context)) break // The channel is not set up.
-          await changeLedger(known => withNotified(presentLedger(known, now), channel, notice), context, {
+          await changeLedger(known => withNotified(presentLedger(known, now), channel, notice), now, context, {
             reason: `a notice was sent: ${notice.text}`
           })
           context.log('info', `sent by ${channel}: ${notice.text}`)

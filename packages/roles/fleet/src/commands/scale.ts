@@ -3,7 +3,6 @@ import { setImmediate } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { budgetUsesOf } from '../budgets/budget-watch.ts'
 import { DAYS_KEPT, LoadHistory, SLOT_MS } from '../demand/load-history.ts'
 import { storedDays } from '../demand/load-log.ts'
 import type { Fleet } from '../fleet.ts'
@@ -14,7 +13,8 @@ import { hasService, type PoolRow, poolProblem } from '../pool.ts'
 import { START_MS, usualStartMs } from '../reports/service-load.ts'
 import { type Replay, type ReplayedStep, replayTrace, type SimulatedStep, simulate } from '../simulation/simulator.ts'
 import { type SimulatedService, TICK_SECONDS } from '../simulation/workloads.ts'
-import { amountText, spendingOf } from '../spending.ts'
+import { amountText } from '../spending.ts'
+import { budgetAsk, budgetCommand } from './budget.ts'
 import { explain, explanationLines } from './explanation.ts'
 import { budgetWarnings, targetWarnings } from './pool-warnings.ts'
 import {
@@ -74,8 +74,7 @@ export const scaleAsks = (holder: FleetHolder): FleetAsks => ({
   { needs: 'operator', dryRun: true, audit: ({ pool }) => pool }),
   'scale-resume': defineAsk(z.strictObject({ pool: poolName }), async ({ pool }, context) =>
     await setPaused(pool, '', context), { needs: 'operator', dryRun: true, audit: ({ pool }) => pool }),
-  'scale-budget': defineAsk(z.strictObject({}), (_input, context) => listBudgets(context, holder.environment.now()),
-    { fromLog: true })
+  'scale-budget': budgetAsk(holder)
 })
 
 export const scaleCommands: Readonly<Record<string, CommandInput>> = {
@@ -114,11 +113,7 @@ export const scaleCommands: Readonly<Record<string, CommandInput>> = {
     about: 'Let a paused pool grow and shrink again.', examples: ['hivemind scale resume web'], arguments: ['pool'],
     columns: ['pool', 'paused']
   },
-  'scale budget': {
-    about: 'Show the budgets of this month, and what is spent.',
-    details: 'The forecast has what the present machines cost until the end of the month.',
-    examples: ['hivemind scale budget'], columns: ['pool', 'budget', 'spent', 'percent', 'forecast']
-  }
+  'scale budget': budgetCommand
 }
 
 /** What the holder decides about a pool now. */
@@ -231,21 +226,6 @@ function simulatedService (
   if (perMachine === 0)
     throw new Error(`pool ${name} was never slow, so give the requests that a machine answers a second: --capacity`)
   return { route, baselineMs: baselineMs ?? 100, perMachine }
-}
-
-function listBudgets (context: CommandContext, now: number): readonly object[] {
-  const { view: { machines, ledger } } = context
-  return budgetUsesOf(context, new Set(), now).map(({ pool, budget }) => {
-    const { spent, committed } = spendingOf(pool, machines, ledger, now)
-    const percent = Math.floor((spent * 100) / budget)
-    return {
-      pool: pool ?? 'all',
-      budget: amountText(budget),
-      spent: amountText(spent),
-      percent,
-      forecast: amountText(committed)
-    }
-  })
 }
 
 const connectionsIn = ({ machines }: Pick<Inputs, 'machines'>): number =>

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { FIRST_LINEAGE, LINEAGE_TAG } from '@hivemind/contracts'
 import type { ResourceRow, WriteOptions } from '@hivemind/role'
+import { closeMonths } from '../spending-history.ts'
 import { type Marks, poolMarks, withMarks } from '../marks.ts'
 import { MACHINES, type MachineDefinition, type MachineRow, wasCreated } from '../pool.ts'
 import { countMachine, type Ledger, ledger } from '../spending.ts'
@@ -113,7 +114,7 @@ export async function removeMachine (
   const { name, row, price } = machine
   const present = context.view.machines.map(({ name }) => name)
   if (price > 0 && wasCreated(machine))
-    await changeLedger(known => countMachine(known, machine, present, now), context, { cause: row.changedIndex })
+    await changeLedger(known => countMachine(known, machine, present, now), now, context, { cause: row.changedIndex })
   await revokeJoinToken(machine, context)
   await context.resources.remove(row, grounds)
   context.log('info', `machine ${name} is gone`)
@@ -125,9 +126,10 @@ const ledgerRow = async ({ resources }: Pick<FleetContext, 'resources'>, grounds
 
 /** @param change - returns null for no change */
 export async function changeLedger (
-  change: (known: Ledger) => Ledger | null, { resources }: Pick<FleetContext, 'resources'>, grounds: WriteOptions
+  change: (known: Ledger) => Ledger | null, now: number, { view, resources }: FleetContext, grounds: WriteOptions
 ): Promise<void> {
   const row = await ledgerRow({ resources }, grounds)
+  await closeMonths({ ...view, ledger: ledger.parse(row.definition) }, now, resources)
   await resources.change({ id: row.id }, ({ definition }) => {
     const changed = change(ledger.parse(definition))
     return changed === null ? null : { definition: changed }

@@ -27,6 +27,9 @@ export class ProviderAccess {
   /** The answer with which the provider has asked for a pause; null once it has taken a request again. */
   get refusal (): string | null { return this.#refusal }
 
+  /** The latest listing; null if there is none. */
+  get listing (): Listing | null { return this.#listing }
+
   /** @returns null while the provider takes no requests */
   async list (provider: Provider, cluster: string, isBusy: boolean): Promise<Listing | null> {
     const at = this.#now()

@@ -5,7 +5,7 @@
  * If the answer to an order is lost, the machine is searched by its label, and given up within two minutes. If it
  * appears in the next 15 minutes after all, it is deleted, and its first hour counts towards the budgets.
  */
-import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
+import { type Order, type Provider, ProviderError } from '@hivemind/clouds'
 import { isUnreached, type MachineState } from '@hivemind/contracts'
 import { REASON_PREFIXES } from '../compat.ts'
 import type { Obstacle } from '../marks.ts'
@@ -59,6 +59,8 @@ export class Provisioner {
 
   /** Why the provider takes no requests for now; null if it does. */
   get refusal (): string | null { return this.#access.refusal }
+
+  get listing (): Listing | null { return this.#access.listing }
 
   /** The machines that the token does not show. While there are any, an order might go to the wrong project. */
   get hidden (): ReadonlySet<string> { return this.#hidden }
@@ -255,11 +257,6 @@ export class Provisioner {
 const delayFor = (reason: string | null): Delay | null => reason === null ? null : { reason }
 const hasBudget = (pool: PoolRow, { config }: FleetContext): boolean => pool.budget > 0 || config.budget > 0
 const backoffKeyOf = ({ name, changedIndex }: PoolRow): string => `${name}@${changedIndex}`
-
-/** Machines at the provider with the label of the cluster that no resource describes. The role leaves them alone. */
-export const orphansOf = (instances: readonly Instance[], machines: readonly MachineRow[]): readonly Instance[] =>
-  instances.filter(({ id, machine }) =>
-    !machines.some(({ name, instance }) => name === machine && (instance === '' || instance === id)))
 
 const EMPTY_MS = 30_000
 

@@ -161,3 +161,14 @@ t.test('changes say first what becomes of machines and their users', async t => 
     [await cluster.losses({ type: 'node', id: 'M1', name: 'px-1', tags: null }), /^leaves machine px-1 running/]
   ] as const) t.match(losses.join('\n'), expected)
 })
+
+for (const hasPool of [true, false]) {
+  t.test(`an orphan is a problem until it is deleted, ${hasPool ? 'with' : 'without'} a pool`, async t => {
+    const world = await new World().pass(10)
+    if (hasPool) world.provider.instances.set('8', { id: '8', machine: 'px-2', cluster: 'C1' })
+    else world.cluster.apply({ resources: [] })
+    t.same([await (await world.pass(70)).problems(), world.provider.deleted], [['machine-orphaned'], []])
+    world.provider.instances.delete(hasPool ? '8' : '7')
+    t.same(await (await world.pass(70)).problems(), [])
+  })
+}

@@ -84,6 +84,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'fleet machine-not-reached': {"about":["pool"]},
   'fleet machine-unreachable': {"about":["pool"]},
   'fleet machine-not-deleted': {"about":["pool"]},
+  'fleet machine-orphaned': {"about":["provider"]},
   'fleet machine-not-listed': {"about":["pool"]},
   'fleet fleet-unconfirmed': {"about":["role"],"adminOnly":true},
   'fleet drain-stalled': {"about":["machine"]},
