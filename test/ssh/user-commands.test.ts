@@ -84,9 +84,23 @@ t.test('commands for users', { skip }, async t => {
     t.match(await hivemind('role', 'show', 'ssh-proxy', '-o', 'json'), '"127.0.0.1:1"')
   })
 
+  await t.test('the usage of a month is written as CSV', async t => {
+    await hivemind('user', 'add', '007')
+    const month = new Date().toISOString().slice(0, 7)
+    t.equal(
+      await hivemind('user', 'usage', '--month', month, '-o', 'csv'),
+      `name,month,bytes,complete\n'007,${month},0,false\nbob,${month},0,false\n`
+    )
+    await hivemind('user', 'remove', '007')
+    t.equal((await fleet.run('a', ['user', 'usage', '--month', '2001-01', '-o', 'csv'])).code, 5)
+    t.equal((await fleet.run('a', ['user', 'usage', '-o', 'csv', '-w'])).code, 2)
+  })
+
   await t.test('users are listed while no proxy answers', async t => {
     expectOk(await fleet.run('b', ['agent', 'stop', '--processes']))
     t.match(await users(), [{ name: 'bob', access: 'allowed', groups: ['dba', 'ops'] }])
     t.match(await hivemind('user', 'show', 'bob'), /targets +127.0.0.1:1/)
+    await until('the warning about the proxy', async () =>
+      (await fleet.run('a', ['user', 'usage', '-o', 'csv'])).stderr.includes('counts of b are missing'))
   })
 })

@@ -1,4 +1,5 @@
 /** Code that exists only for nodes of earlier releases. Pure. */
+import { monthOf, previousMonth } from '@hivemind/system'
 import { namesFirstDay } from './shared/quota.ts'
 import type { User } from './shared/user.ts'
 
@@ -10,3 +11,7 @@ export const upgradeProblem = (
   users: ReadonlyArray<Partial<Pick<User, 'quota'>> | null>, capabilities: readonly string[]
 ): string | null => capabilities.includes(OWN_PERIODS) || !users.some(user => namesFirstDay(user?.quota ?? '')) ? null
   : 'a quota with "from" needs the role accounts of this release; after an upgrade, run: hivemind upgrade finish'
+
+/** A proxy of release 0.1.4 does not say which months it reports. Its 35 days reach the end of the previous one. */
+export const assumedWholeMonths = (countedAt: number): readonly [first: string, next: string] =>
+  [previousMonth(countedAt), monthOf(countedAt)]

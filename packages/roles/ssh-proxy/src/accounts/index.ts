@@ -13,7 +13,7 @@ import { USERS } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
 import { userAsks, userCommands } from './commands/users.ts'
 import { config } from './config.ts'
-import { checkAll, checkChanged, checkReported, compactUsage, saveUsage } from './enforcement.ts'
+import { checkAll, checkChanged, checkReported, compactUsage, recordMonths, saveUsage } from './enforcement.ts'
 import { lossesOf } from './losses.ts'
 import { userMetrics } from './metrics.ts'
 import { usageProblems } from './problems.ts'
@@ -41,6 +41,7 @@ export const role = defineRole({
     reported: { ms: 200, run: checkReported },
     usage: { ms: 5_000, run: checkAll },
     saved: { ms: 5_000, run: saveUsage },
+    months: { ms: 5_000, run: recordMonths },
     compaction: { ms: 60_000, run: compactUsage }
   },
   schedules: { noon: { cron: '0 12 * * *', catchUp: true, run: checkAll } },

@@ -1,7 +1,7 @@
 /**
  * Plans the writes that keep the users' traffic in the log, so that it outlives the nodes that counted it. Pure.
  *
- * Resources of the kind `ssh-usage` have three forms:
+ * Resources of the kind `ssh-usage` have these forms, besides those of `month-log.ts`:
  * - Saved usage copies what one node has published. It is written rarely while the node works, and at once when the
  *   node is gone. Each further 72 users lengthen the time between two saves by one interval.
  * - A sum replaces the saved usage of many nodes that are gone (`planCompaction`).
@@ -12,8 +12,9 @@
  */
 import { createHash } from 'node:crypto'
 import type { ResourceFields, ResourceRow, RoleFact } from '@hivemind/role'
+import { previousMonth } from '@hivemind/system'
 import * as z from 'zod'
-import { bytesInMonth, mayAffectQuota, previousMonth, sumsByPeriod, sumsToKeep } from '../shared/accounting.ts'
+import { bytesInMonth, mayAffectQuota, sumsByPeriod, sumsSince } from '../shared/accounting.ts'
 import type { DailyBytes, OwnPeriods, Period } from '../shared/quota.ts'
 
 /** Resources that each have the usage of up to 72 users, so that a definition stays below 16 KiB. */
@@ -28,6 +29,8 @@ const amount = z.number().min(0)
 const definition = z.object({
   /** The node that counted it; empty for a sum of nodes that are gone. */
   node: z.string(),
+  /** Its name, for the time after its removal. */
+  nodeName: z.string().optional(),
   /** For a sum: the nodes that it includes. Their own resources are ignored from then on, until they are removed. */
   added: z.array(z.string()).default([]),
   /** When it was written, in milliseconds. */
@@ -42,7 +45,7 @@ export interface UserBytes { readonly bytes: number, readonly days: DailyBytes }
 export type NodeUsage = ReadonlyMap<string, UserBytes>
 
 /** The saved usage of a node, or a sum. */
-export interface SavedUsage extends Pick<UsageDefinition, 'node' | 'added' | 'at'> {
+export interface SavedUsage extends Pick<UsageDefinition, 'node' | 'nodeName' | 'added' | 'at'> {
   readonly row: ResourceRow
   readonly users: NodeUsage
 }
@@ -60,7 +63,10 @@ export function readUsage (row: ResourceRow): SavedUsage | null {
 /** A node whose usage is known. */
 export interface CountingNode {
   readonly id: string
+  readonly name?: string | undefined
   readonly state: 'staying' | 'leaving' | 'gone'
+  /** Whether to save without waiting for the interval. */
+  readonly isUrgent?: boolean
   /** What it has published last, of users that exist or have saved usage. */
   readonly usage: () => NodeUsage
 }
@@ -71,10 +77,11 @@ export interface CountingNode {
  * @param saved - the existing resources of that node
  */
 export function planSave (
-  { id: node, state, usage }: CountingNode, saved: readonly SavedUsage[], now: number, periods?: OwnPeriods
+  { id: node, name: nodeName, state, isUrgent, usage }: CountingNode, saved: readonly SavedUsage[], now: number,
+  periods?: OwnPeriods
 ): readonly RoleFact[] {
   const last = Math.max(...saved.map(({ at }) => at), -Infinity)
-  if (state !== 'gone' && Math.abs(now - last) < SAVE_MS[state] * saved.length) return []
+  if (state !== 'gone' && !isUrgent && Math.abs(now - last) < SAVE_MS[state] * saved.length) return []
   const month = previousMonth(now)
   const recent = new Map([...usage()].filter(([, { days }]) => isKept(days, month)))
   // Users never change their resource, so that nobody is missing if only some of the writes succeed.
@@ -90,10 +97,11 @@ export function planSave (
   // Release 0.1.4 has saved nothing of the previous month, which a node that still runs can make up for.
   const differs = (one: UserBytes, other: UserBytes = NOTHING): boolean => one.bytes !== other.bytes ||
     (state !== 'gone' && bytesInMonth(month, one.days) > bytesInMonth(month, other.days))
+  const origin = { node, ...nodeName !== undefined && { nodeName }, added: [] }
   return parts.flatMap(({ before, names }) => {
     const users = names.map(name => [name, keepingMonth(month, recent.get(name), before?.users.get(name))] as const)
     if (!users.some(([name, usage]) => differs(usage, before?.users.get(name)))) return []
-    return [usageWriteOf(before, before?.row.name ?? freeName(node, taken), { node, added: [] }, users, now, periods)]
+    return [usageWriteOf(before, before?.row.name ?? freeName(node, taken), origin, users, now, periods)]
   })
 }
 
@@ -131,6 +139,15 @@ export function usageByNode (
 export const addUp = (...given: Parameters<typeof usageByNode>): DailyBytes =>
   sumOfDays([...usageByNode(...given).values()].map(({ days }) => days))
 
+/** The same for one month, in bytes by node. Of two counts of a node, either may have dropped that month. */
+export function monthByNode (
+  month: string, ...[user, saved, published]: Parameters<typeof usageByNode>
+): ReadonlyMap<string, number> {
+  const bytesOf = ({ days }: UserBytes): number => bytesInMonth(month, days)
+  const larger: typeof newer = (one = NOTHING, other) => other && bytesOf(other) > bytesOf(one) ? other : one
+  return new Map(Array.from(usageByNode(user, saved, published, larger), ([node, usage]) => [node, bytesOf(usage)]))
+}
+
 const NOTHING: UserBytes = { bytes: 0, days: {} }
 
 /** The counts of a node only grow, except that it forgets a removed user after more than a month. */
@@ -143,7 +160,7 @@ function newer (one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes
  * The newer of two counts of a node, with the whole total of a month. A node drops old days, so what only the older
  * count still has is booked on the first day of that month.
  */
-export function keepingMonth (month: string, one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes {
+function keepingMonth (month: string, one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes {
   const { bytes, days } = newer(one, other)
   const dropped = Math.max(bytesInMonth(month, one.days), bytesInMonth(month, other.days)) - bytesInMonth(month, days)
   return { bytes, days: dropped === 0 ? days : sumOfDays([days, { [`${month}-01`]: dropped }]) }
@@ -198,24 +215,28 @@ function sumOfDays (all: readonly DailyBytes[]): DailyBytes {
   return Object.fromEntries(sums)
 }
 
-const removalOf = ({ row: { id, version: from } }: SavedUsage): RoleFact =>
+export const removalOf = ({ row: { id, version: from } }: { readonly row: ResourceRow }): RoleFact =>
   ({ type: 'resource-removed', body: { id, from } })
 
 /** Create or change a resource, without users who have moved nothing since the previous month began. */
 function usageWriteOf (
-  before: SavedUsage | null, name: string, of: Pick<UsageDefinition, 'node' | 'added'>,
+  before: SavedUsage | null, name: string, of: Pick<UsageDefinition, 'node' | 'nodeName' | 'added'>,
   users: ReadonlyArray<readonly [string, UserBytes]>, now: number, periods: OwnPeriods | undefined
 ): RoleFact {
+  const month = previousMonth(now)
   const rows = users
-    .map(([user, { bytes, days }]) => [user, bytes, sumsToKeep(days, now, periods?.get(user))] as const)
+    .map(([user, { bytes, days }]) => [user, bytes, sumsSince(month, days, now, periods?.get(user))] as const)
     .filter(([, , days]) => Object.keys(days).length > 0)
-  const fields: ResourceFields = {
-    name, definition: { ...of, at: now, users: rows }, tags: {}, parent: '', keys: []
-  }
+  return writeOf(before?.row, name, { ...of, at: now, users: rows })
+}
+
+/** Create or change a resource of the kind. */
+export function writeOf (before: ResourceRow | undefined, name: string, content: ResourceRow['definition']): RoleFact {
+  const fields: ResourceFields = { name, definition: content, tags: {}, parent: '', keys: [] }
   const id = `R${createHash('sha256').update(name).digest('hex').slice(0, 16)}`
-  return before === null
+  return before === undefined
     ? { type: 'resource-created', body: { id, kind: USAGE_KIND, ...fields } }
-    : { type: 'resource-changed', body: { id: before.row.id, from: before.row.version, ...fields } }
+    : { type: 'resource-changed', body: { id: before.id, from: before.version, ...fields } }
 }
 
 /** A reset keeps the shares of only so many nodes, to stay below 16 KiB. The shares serve only to name reporters. */
@@ -268,4 +289,4 @@ export function usageSince (all: DailyBytes, before: DailyBytes | undefined, now
 /** The removals of resets that are too old to affect any quota period. */
 export const expiredResets = (resets: Iterable<Reset>, now: number): readonly RoleFact[] => [...resets]
   .filter(({ days }) => !mayAffectQuota(days, now))
-  .map(({ row: { id, version: from } }) => ({ type: 'resource-removed', body: { id, from } }))
+  .map(removalOf)

@@ -4,20 +4,22 @@ import {
   type Context, type FeedRow, type MemberRow, type MissingFacts, missing, type ResourceRow, type RoleFact,
   type StateChanges, type StateTracker, steadyNow
 } from '@hivemind/role'
+import { monthOf, previousMonth } from '@hivemind/system'
 import * as z from 'zod'
-import { upgradeProblem } from '../compat.ts'
+import { assumedWholeMonths, upgradeProblem } from '../compat.ts'
 import type { TargetSettings } from '../shared/access.ts'
-import { bytesInMonth, periodStarts, previousMonth, USAGE, usageFact } from '../shared/accounting.ts'
+import { bytesInMonth, periodStarts, USAGE, usageFact, WHOLE_MONTHS } from '../shared/accounting.ts'
 import { ownPeriodsOf } from '../shared/admission.ts'
 import { AllowanceQueue } from '../shared/allowances.ts'
 import { bytesIn, type DailyBytes, type OwnPeriods, type Period } from '../shared/quota.ts'
 import { USERS, type User, userOf } from '../shared/user.ts'
 import type { Config } from './config.ts'
+import { MonthLog, type RecentUsage } from './month-log.ts'
 import type { ReportHealth } from './problems.ts'
 import { MEGABITS_MAX, ReportLimit } from './report-limit.ts'
 import {
-  addUp, type Compaction, expiredResets, keepingMonth, type NodeUsage, planCompaction, planReset, planSave,
-  type Reset, readReset, readUsage,type SavedUsage, USAGE_KIND, type UserBytes, usageByNode, usageSince
+  addUp, type Compaction, expiredResets, monthByNode, type NodeUsage, planCompaction, planReset, planSave,
+  type Reset, readReset, readUsage, type SavedUsage, USAGE_KIND, type UserBytes, usageByNode, usageSince
 } from './usage-log.ts'
 
 export interface AccountsView {
@@ -44,8 +46,11 @@ export interface LiveUsage {
   readonly reportersOf: (user: Pick<User, 'name'>, period: Period, now: number) => readonly Reporter[]
   /** The same for this or the previous calendar month. A reset only restores a quota, so it is not subtracted. */
   readonly reportersIn: (month: string, name: string) => readonly Reporter[]
-  /** The names of all users, and of the removed ones whose usage is still saved. */
+  /** The names of all users, and of the removed ones whose usage is saved or may still arrive. */
   readonly names: () => readonly string[]
+  readonly history: MonthLog
+  /** The name of a node, also after its removal. */
+  readonly nameOf: (node: string) => string
   /** The writes that set the usage under a name to zero. */
   readonly reset: (name: string, now: number) => readonly RoleFact[]
   /** The users with a quota about whom a node has reported something since the last call. */
@@ -77,6 +82,10 @@ class AccountsTracker implements StateTracker<AccountsView> {
   apply (changes: StateChanges): void {
     this.#capabilities = changes.capabilities ?? this.#capabilities
     const { put, drop } = changes.resources
+    for (const { id, name } of [...drop.map(id => ({ id, name: '' })), ...put]) {
+      const former = this.#users.get(id)?.name
+      if (former !== undefined && former !== name) this.#usage.keepName(former, steadyNow())
+    }
     for (const id of drop) if (this.#rows.delete(id) && this.#users.delete(id)) this.#view = null
     for (const row of put) {
       if (row.kind !== USER.name) continue
@@ -106,13 +115,19 @@ class AccountsTracker implements StateTracker<AccountsView> {
 
 /** A proxy is exposed to the internet and may be compromised, so its reports are validated. */
 const userBytes = z.object({ bytes: z.number().min(0), days: z.record(z.string(), z.number().min(0)) })
+const wholeMonths = z.tuple([z.string(), z.string()])
 const groupsWithTargets = z.array(z.string()).nullable()
 const ANY_TARGET = ['*:*']
 
 /** Combines the reports of the proxies with the saved usage and the resets in the log. */
-class UsageTable implements LiveUsage {
+class UsageTable implements LiveUsage, RecentUsage {
+  readonly history: MonthLog = new MonthLog(this)
   readonly #users: ReadonlyMap<string, User>
   readonly #members = new Map<string, MemberRow>()
+  /** The names of nodes that have usage, by id. */
+  readonly #nodeNames = new Map<string, string>()
+  /** The names of users who were removed or renamed, with the month of that. Their last traffic may be unsaved. */
+  readonly #formerUsers = new Map<string, string>()
   readonly #published = new Map<string, FeedRow>()
   /** The last usage that each node has published. It stays when a node withdraws it, until the log has it. */
   readonly #last = new Map<string, FeedRow>()
@@ -142,14 +157,18 @@ class UsageTable implements LiveUsage {
     for (const { topic, origin } of feeds.drop) (topic === USERS ? this.#proxies : this.#published).delete(origin)
     for (const row of feeds.put) (row.topic === USERS ? this.#proxies : this.#published).set(row.origin, row)
     for (const id of members.drop) {
+      this.#nodeNames.set(id, this.nameOf(id))
       this.#members.delete(id)
       this.#limit.forget(id)
     }
     for (const row of members.put) this.#members.set(row.id, row)
     if (resources.put.length + resources.drop.length > 0) this.#periods = ownPeriodsOf([...this.#users.values()])
     this.#applySaved(resources)
+    this.history.apply(resources)
     for (const row of feeds.put) if (row.topic === USAGE) this.#admit(row)
   }
+
+  keepName (user: string, now: number): void { this.#formerUsers.set(user, monthOf(now)) }
 
   #applySaved ({ put, drop }: StateChanges['resources']): void {
     for (const id of drop) if (this.#saved.delete(id)) this.#savedByUser = null
@@ -160,6 +179,7 @@ class UsageTable implements LiveUsage {
       if (reset !== null) this.#resets.set(reset.user, reset)
       if (saved === null) continue
       this.#saved.set(row.id, saved)
+      if (saved.nodeName !== undefined) this.#nodeNames.set(saved.node, saved.nodeName)
       this.#savedByUser = null
     }
   }
@@ -174,8 +194,7 @@ class UsageTable implements LiveUsage {
     const savedAt = saved.length === 0 ? null : Math.min(...saved.map(({ at }) => at))
     const now = steadyNow()
     const changed = Object.entries(row.facts).filter(([name, fact]) => fact !== before[name])
-    const month = previousMonth(now)
-    const isPossible = changed.every(([, fact]) => bytesInMonth(month, daysIn(fact)) <= this.#limit.monthBytesMax)
+    const isPossible = changed.every(([, fact]) => largestMonth(daysIn(fact)) <= this.#limit.monthBytesMax)
     const growth = isPossible ? growthOf(before, row.facts, now, this.#periods) : Infinity
     if (!this.#limit.admits(origin, growth, savedAt, now)) return
     this.#last.set(origin, row)
@@ -201,10 +220,11 @@ class UsageTable implements LiveUsage {
 
   readonly reportHealth = (): ReportHealth => ({
     missing: [...this.#users.values()].some(({ quota }) => quota !== '') ? this.missing().map(({ name }) => name) : [],
-    exaggerating: this.#heldRows().map(({ origin }) => this.#nameOf(origin)), megabits: this.#megabits
+    exaggerating: this.#heldRows().map(({ origin }) => this.nameOf(origin)), megabits: this.#megabits
   })
 
-  #nameOf (node: string): string { return this.#members.get(node)?.name ?? (node || 'removed nodes') }
+  readonly nameOf = (node: string): string =>
+    this.#members.get(node)?.name ?? this.#nodeNames.get(node) ?? (node || 'removed nodes')
 
   readonly targets = (): TargetSettings => {
     const groups = [...this.#proxies.values()].map(({ facts }) => groupsWithTargets.safeParse(facts['targets']).data)
@@ -228,18 +248,50 @@ class UsageTable implements LiveUsage {
   readonly reportersOf = ({ name }: Pick<User, 'name'>, period: Period, now: number): readonly Reporter[] =>
     [...usageByNode(...this.#knownAbout(name))]
       .map(([node, { days }]) => [node, usageSince(days, this.#resets.get(name)?.nodes[node], now, period)] as const)
-      .map(([node, days]) => ({ node: this.#nameOf(node), bytes: bytesIn(period, days, now) }))
+      .map(([node, days]) => ({ node: this.nameOf(node), bytes: bytesIn(period, days, now) }))
       .filter(({ bytes }) => bytes > 0).sort((one, other) => other.bytes - one.bytes)
 
-  readonly reportersIn = (month: string, name: string): readonly Reporter[] => {
-    const [, saved, published] = this.#knownAbout(name)
-    return [...usageByNode(name, saved, published, (one, other) => keepingMonth(month, one, other))]
-      .map(([node, { days }]) => ({ node: this.#nameOf(node), bytes: bytesInMonth(month, days) }))
+  readonly reportersIn = (month: string, name: string): readonly Reporter[] =>
+    Array.from(this.bytesByNode(month, name), ([node, bytes]) => ({ node: this.nameOf(node), bytes }))
       .filter(({ bytes }) => bytes > 0).sort((one, other) => other.bytes - one.bytes)
+
+  bytesByNode (month: string, name: string): ReadonlyMap<string, number> {
+    return monthByNode(month, ...this.#knownAbout(name))
   }
 
-  readonly names = (): readonly string[] =>
-    [...new Set([...Array.from(this.#users.values(), ({ name }) => name), ...this.#savedUsage().keys()])]
+  readonly names = (): readonly string[] => [...new Set([
+    ...Array.from(this.#users.values(), ({ name }) => name), ...this.#formerUsers.keys(), ...this.#savedUsage().keys()
+  ])]
+
+  isEmpty (): boolean { return this.#last.size + this.#saved.size === 0 }
+
+  counters (): readonly string[] { return [...this.#members.values()].filter(isCounter).map(({ id }) => id) }
+
+  hasDelivered (node: string, month: string): boolean {
+    const row = this.#last.get(node)
+    if (row === undefined) return false
+    const isPresent = this.#members.get(node)?.reachable === true && this.#published.get(node) === row
+    const [first, next] =
+      wholeMonths.safeParse(row.facts[WHOLE_MONTHS]).data ?? assumedWholeMonths(isPresent ? steadyNow() : row.at)
+    return first <= month && month < next
+  }
+
+  isSaved (node: string, month: string): boolean {
+    const row = this.#last.get(node)
+    return row === undefined || [...this.#usageIn(row)].every(([name, { days }]) => {
+      const saved = this.#savedUsage().get(name)?.find(one => one.node === node)?.users.get(name)
+      return bytesInMonth(month, days) <= bytesInMonth(month, saved?.days ?? {})
+    })
+  }
+
+  /** Whether a report has something that the next holder of the role might not learn again. */
+  #isUrgent ({ origin, facts }: FeedRow, now: number): boolean {
+    const [member, month] = [this.#members.get(origin), previousMonth(now)]
+    if (member === undefined || !isCounter(member)) return true
+    if (this.history.awaiting(origin).includes(month) && this.hasDelivered(origin, month)) return true
+    return [...this.#formerUsers.keys()].some(name => !this.#savedUsage().has(name) &&
+      Object.keys(publishedBy({ facts }, name)?.days ?? {}).some(day => day >= month))
+  }
 
   #knownAbout (name: string): Parameters<typeof addUp> {
     const published = [...this.#last].flatMap(([node, row]): Array<[string, UserBytes]> => {
@@ -272,6 +324,7 @@ class UsageTable implements LiveUsage {
   }
 
   * unsaved (now: number): Generator<readonly RoleFact[]> {
+    if (this.history.isClosing(now)) return
     for (const [id, row] of this.#last) {
       const member = this.#members.get(id)
       const isStaying = member?.reachable === true && member.isDraining !== true
@@ -283,18 +336,34 @@ class UsageTable implements LiveUsage {
         isDue = true
         return this.#usageIn(row)
       }
-      const writes = planSave({ id, state, usage }, saved, now, this.#periods)
+      const node = { id, name: this.nameOf(id), state, isUrgent: this.#isUrgent(row, now), usage } as const
+      const writes = planSave(node, saved, now, this.#periods)
       if (isDue && writes.length === 0) this.#compared.add(row)
-      if (state === 'gone' && writes.length === 0) this.#last.delete(id)
+      if (state === 'gone' && writes.length === 0 && this.history.awaiting(id).length === 0) this.#last.delete(id)
       yield writes
     }
   }
 
   readonly compaction = (now: number): Compaction => {
+    if (this.history.isClosing(now)) return { sums: [], removals: [] }
+    this.#forgetNames(now)
     const isGone = (node: string): boolean => !this.#members.has(node) && !this.#last.has(node)
     const { sums, removals } = planCompaction([...this.#saved.values()], isGone, now, this.#periods)
     return { sums, removals: [...removals, ...expiredResets(this.#resets.values(), now)] }
   }
+
+  #forgetNames (now: number): void {
+    const nodes = new Set([...this.#last.keys(), ...Array.from(this.#saved.values(), ({ node }) => node)])
+    for (const node of this.#nodeNames.keys()) if (!nodes.has(node)) this.#nodeNames.delete(node)
+    for (const [name, month] of this.#formerUsers) if (month < previousMonth(now)) this.#formerUsers.delete(name)
+  }
+}
+
+const isCounter = ({ publishes }: MemberRow): boolean => publishes?.includes(USAGE) ?? true
+
+function largestMonth (days: DailyBytes): number {
+  const months = Map.groupBy(Object.entries(days), ([day]) => day.slice(0, 7))
+  return Math.max(0, ...Array.from(months.values(), some => some.reduce((sum, [, bytes]) => sum + bytes, 0)))
 }
 
 const daysIn = (fact: unknown): DailyBytes => userBytes.safeParse(fact).data?.days ?? {}
@@ -311,7 +380,7 @@ function growthOf (before: FeedRow['facts'], facts: FeedRow['facts'], now: numbe
     .reduce((sum, [name, fact]) => sum + Math.max(0, bytesOf(name, fact) - bytesOf(name, before[name])), 0)
 }
 
-function publishedBy ({ facts }: FeedRow, name: string): UserBytes | undefined {
+function publishedBy ({ facts }: Pick<FeedRow, 'facts'>, name: string): UserBytes | undefined {
   const fact = usageFact(name)
   return Object.hasOwn(facts, fact) ? userBytes.safeParse(facts[fact]).data : undefined
 }

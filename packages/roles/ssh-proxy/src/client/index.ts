@@ -1,10 +1,15 @@
-/** What the two roles add to the command line: `user import`, and the section `users` of a configuration file. */
+/** What the two roles add to the command line: `user import`, usage as CSV, and a configuration file's `users`. */
 import type { RoleClient } from '@hivemind/command/clients'
 
 export const client: RoleClient = {
   overrides: {
     'accounts user-import': {
       send: async (...request) => await (await import('./import.ts')).sendImport(...request)
+    },
+    'accounts user-usage': {
+      csvColumns: ({ month }) => month === undefined
+        ? ['name', 'bytes', 'quotaBytes', 'period', 'until']
+        : ['name', 'month', 'bytes', 'complete']
     }
   },
   extends: {

@@ -4,6 +4,7 @@
  * Pure. Every measurement is the total of a connection so far, and the ledger knows how much of it is counted. So a
  * measurement may be repeated, or be the first one after a restart, and nothing is lost or counted twice.
  */
+import { monthOf, oldestKeptMonth, previousMonth } from '@hivemind/system'
 import { type DailyBytes, type OwnPeriods, type Period, periodAt } from './quota.ts'
 
 /**
@@ -12,6 +13,8 @@ import { type DailyBytes, type OwnPeriods, type Period, periodAt } from './quota
  */
 export const USAGE = 'ssh-usage'
 const TOTAL = 'node/bytes'
+/** The fact with the months whose whole totals a report has: from the first one up to, but without, the second. */
+export const WHOLE_MONTHS = 'node/months'
 
 /** The name of the fact about a user. It gets a prefix where needed, because a fact cannot begin with an underscore. */
 export const usageFact = (user: string): string => user.startsWith('_') ? `user/${user}` : user
@@ -19,8 +22,8 @@ export const usageFact = (user: string): string => user.startsWith('_') ? `user/
 /** The traffic of a user through one node, in both directions, as measured on the client's connections. */
 export interface UserUsage {
   /**
-   * Bytes by UTC day (YYYY-MM-DD) for the last 35 days, without days that had no traffic. A node with thousands of
-   * users publishes sums instead (`publishedUsage`).
+   * Bytes by UTC day (YYYY-MM-DD), without days that had no traffic. After 35 days they move to the first day of their
+   * month. A node with thousands of users publishes sums instead (`publishedUsage`).
    */
   readonly days: DailyBytes
   /** The totals of sessions and bytes since the node began to count. */
@@ -35,9 +38,17 @@ export interface Ledger {
 }
 
 /** A connection of a user, and how much it has carried since it began. */
-export interface Measurement { readonly id: string, readonly user: string, readonly bytes: number }
+export interface Measurement {
+  readonly id: string
+  readonly user: string
+  readonly bytes: number
+  /** The day on which the connection ended, if it is counted later. */
+  readonly day?: string | undefined
+}
 
 const DAYS_KEPT = 35
+/** A node keeps its latest months with traffic, so that it can still deliver them after a long absence. */
+const ACTIVE_MONTHS_KEPT = 3
 const DAY_MS = 86_400_000
 /** A topic has at most 1 MiB. */
 export const PUBLISHED_KIB = 1_024
@@ -48,9 +59,8 @@ const NOTHING: UserUsage = { days: {}, sessions: 0, bytes: 0 }
 
 export const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10)
 
-/** Such as `2030-01`. */
-export const monthOf = (ms: number): string => dayOf(ms).slice(0, 7)
-export const previousMonth = (now: number): string => monthOf(periodAt('month', now).start - 1)
+/** The first day whose traffic a node still knows by itself, and not as part of its month. */
+export const oldestSingleDay = (now: number): string => dayOf(now - (DAYS_KEPT - 1) * DAY_MS)
 
 export const bytesInMonth = (month: string, days: DailyBytes): number =>
   Object.entries(days).reduce((sum, [day, bytes]) => day.startsWith(month) ? sum + bytes : sum, 0)
@@ -61,54 +71,71 @@ export const bytesInMonth = (month: string, days: DailyBytes): number =>
  * @param measurements - one for each connection that may be measured again; others are forgotten
  */
 export function countUsage (ledger: Ledger, measurements: readonly Measurement[], now: number): Ledger {
-  const [today, oldest] = [dayOf(now), dayOf(now - (DAYS_KEPT - 1) * DAY_MS)]
+  const today = dayOf(now)
   const users = new Map(Object.entries(ledger.users))
   const before = new Map(Object.entries(ledger.counted))
-  const counted = measurements.map(({ id, user, bytes }): [string, number] => {
+  const counted = measurements.map(({ id, user, bytes, day = today }): [string, number] => {
     const earlier = before.get(id)
     const added = Math.max(0, bytes - (earlier ?? 0))
     const usage = users.get(user) ?? NOTHING
     if (earlier === undefined || added > 0) users.set(user, {
-      days: added === 0 ? usage.days : { ...usage.days, [today]: (usage.days[today] ?? 0) + added },
+      days: added === 0 ? usage.days : { ...usage.days, [day]: (usage.days[day] ?? 0) + added },
       sessions: usage.sessions + (earlier === undefined ? 1 : 0),
       bytes: usage.bytes + added
     })
     return [id, Math.max(bytes, earlier ?? 0)]
   })
+  const [month, day] = [firstKeptMonth(users.values(), now), oldestSingleDay(now)]
   return {
-    users: Object.fromEntries([...users].map(([user, usage]) => [user, withoutDaysBefore(usage, oldest)])),
+    users: Object.fromEntries([...users].map(([user, usage]) => [user, withOldDaysSummed(usage, month, day)])),
     counted: Object.fromEntries(counted)
   }
 }
 
-function withoutDaysBefore (usage: UserUsage, oldest: string): UserUsage {
-  const days = Object.entries(usage.days).filter(([day]) => day >= oldest)
-  return days.length === Object.keys(usage.days).length ? usage : { ...usage, days: Object.fromEntries(days) }
+function firstKeptMonth (users: Iterable<UserUsage>, now: number): string {
+  const months = new Set<string>()
+  for (const { days } of users) for (const day of Object.keys(days)) months.add(day.slice(0, 7))
+  const [oldest, present] = [oldestKeptMonth(now), monthOf(now)]
+  return [...months].filter(month => month >= oldest && month <= present).sort().at(-ACTIVE_MONTHS_KEPT) ?? oldest
 }
 
+function withOldDaysSummed (usage: UserUsage, firstMonth: string, firstDay: string): UserUsage {
+  const days = regroup(usage.days, day => day >= firstDay ? day : monthStartOf(day, firstMonth))
+  return { ...usage, days }
+}
+
+const monthStartOf = (day: string, firstMonth: string): string | undefined =>
+  day >= firstMonth ? `${day.slice(0, 8)}01` : undefined
+
 /** The facts of a node. */
-export const usageFacts = (
-  { users }: Ledger, now: number, periods?: OwnPeriods
-): Readonly<Record<string, UserUsage | number>> =>
-  Object.fromEntries<UserUsage | number>([
-    [TOTAL, totalOf(users)],
-    ...Object.entries(publishedUsage(users, now, PUBLISHED_BYTES_MAX, periods))
-      .map(([user, usage]): [string, UserUsage] => [usageFact(user), usage])
+export function usageFacts (ledger: Ledger, now: number, periods?: OwnPeriods): Readonly<Record<string, unknown>> {
+  const { users, firstMonth } = publishedUsage(ledger.users, now, PUBLISHED_BYTES_MAX, periods)
+  return Object.fromEntries<unknown>([
+    [TOTAL, totalOf(ledger.users)],
+    [WHOLE_MONTHS, [firstMonth, monthOf(now)]],
+    ...Object.entries(users).map(([user, usage]) => [usageFact(user), usage] as const)
   ])
+}
 
 export const totalOf = (users: Ledger['users']): number =>
   Object.values(users).reduce((sum, { bytes }) => sum + bytes, 0)
 
-/** The usage to publish: the most that fits into the topic of single days, `sumsToKeep` and `sumsByPeriod`. */
+/**
+ * The usage to publish: single days if they fit into the topic, and otherwise sums, of as many months as fit.
+ *
+ * @returns it with the first month of which nothing was left out
+ */
 export function publishedUsage (
-  users: Ledger['users'], now: number, bytesMax: number = PUBLISHED_BYTES_MAX, periods?: OwnPeriods
-): Ledger['users'] {
-  const fits = (form: Ledger['users']): boolean => Buffer.byteLength(JSON.stringify(form)) <= bytesMax
-  const summed = (sum: typeof sumsByPeriod): Ledger['users'] => Object.fromEntries(Object.entries(users)
-    .map(([user, usage]) => [user, { ...usage, days: sum(usage.days, now, periods?.get(user)) }]))
-  if (fits(users)) return users
-  const kept = summed(sumsToKeep)
-  return fits(kept) ? kept : summed(sumsByPeriod)
+  all: Ledger['users'], now: number, bytesMax: number = PUBLISHED_BYTES_MAX, periods?: OwnPeriods
+): { readonly users: Ledger['users'], readonly firstMonth: string } {
+  let form = { users: all, firstMonth: firstKeptMonth(Object.values(all), now) }
+  for (const firstMonth of [form.firstMonth, previousMonth(now), monthOf(now)]) {
+    if (Buffer.byteLength(JSON.stringify(form.users)) <= bytesMax) break
+    const users = Object.entries(form.users)
+      .map(([user, usage]) => [user, { ...usage, days: sumsSince(firstMonth, usage.days, now, periods?.get(user)) }])
+    form = { users: Object.fromEntries(users), firstMonth }
+  }
+  return form
 }
 
 /**
@@ -116,16 +143,19 @@ export function publishedUsage (
  * `periodStarts` that is not after it. Days before all of them are dropped.
  */
 export const sumsByPeriod = (days: DailyBytes, now: number, own?: Period): DailyBytes =>
-  sumsFrom(periodStarts(now, own), days)
+  sumsSince(monthOf(now), days, now, own)
 
-/** As `sumsByPeriod`, but the total of the previous month stays too. */
-export const sumsToKeep = (days: DailyBytes, now: number, own?: Period): DailyBytes =>
-  sumsFrom([`${previousMonth(now)}-01`, ...periodStarts(now, own)], days)
+/** As `sumsByPeriod`, but the total of each month from `firstMonth` on stays too. */
+export function sumsSince (firstMonth: string, days: DailyBytes, now: number, own?: Period): DailyBytes {
+  const starts = periodStarts(now, own)
+  return regroup(days, day => starts.findLast(start => start <= day) ?? monthStartOf(day, firstMonth))
+}
 
-function sumsFrom (starts: readonly string[], days: DailyBytes): DailyBytes {
+/** @param startOf - the day that gets the bytes of a day; undefined drops them */
+function regroup (days: DailyBytes, startOf: (day: string) => string | undefined): DailyBytes {
   const sums = new Map<string, number>()
   for (const [day, bytes] of Object.entries(days)) {
-    const start = starts.findLast(start => start <= day)
+    const start = startOf(day)
     if (start !== undefined) sums.set(start, (sums.get(start) ?? 0) + bytes)
   }
   return Object.fromEntries(sums)
@@ -145,7 +175,7 @@ export function mayAffectQuota (days: DailyBytes, now: number): boolean {
   return Object.keys(days).some(day => day >= oldest)
 }
 
-/** Forget removed users when their last traffic is so old that no quota asks for it. */
+/** Forget removed users when none of their traffic is kept any more. */
 export function forgetUsers (ledger: Ledger, names: ReadonlySet<string>): Ledger {
   const kept = Object.entries(ledger.users).filter(([name, { days }]) =>
     names.has(name) || Object.keys(days).length > 0)

@@ -92,7 +92,7 @@ t.test('the holder adds up what all nodes report, and suspends with the measurem
   await cluster.run('schedules.noon')
   t.equal(cluster.written.length, 2, 'and not again')
   t.match(await cluster.ask('user-usage', { name: 'ada' }), { used: '1GB', bytes: GB, quota: '1GB/day', left: '0B' })
-  t.match(await cluster.ask('user-usage'), [{ name: 'ada' }, { name: 'bob' }])
+  t.match(await cluster.ask('user-usage'), ['ada', 'bob', 'cyd', 'dan'].map(name => ({ name })))
 })
 
 t.test('proxies report sooner as a quota runs out, and each report is checked at once', async t => {

@@ -1,4 +1,5 @@
 /** Bytes of users: whatever is measured twice, late or after a crash, every byte is counted once. */
+import { utimesSync } from 'node:fs'
 import { NAMES } from '@hivemind/role'
 import fc from 'fast-check'
 import t from 'tap'
@@ -42,36 +43,38 @@ t.test('bytes and sessions are counted once, also when the ledger falls back to 
   t.end()
 })
 
-t.test('days are kept for 35 days, and a removed user is forgotten after them', t => {
+t.test('days are kept for 35 days, and a removed user for three months with traffic', t => {
   const one = (bytes: number): Parameters<typeof countUsage>[1] => [{ id: '1', user: 'ada', bytes }]
   const first = countUsage(EMPTY_LEDGER, one(5), NOW)
   const second = countUsage(first, one(12), NOW + 34 * DAY_MS)
   t.same(second.users['ada'], { days: { '2030-01-15': 5, '2030-02-18': 7 }, sessions: 1, bytes: 12 })
   const third = countUsage(second, one(12), NOW + 35 * DAY_MS)
-  t.same(third.users['ada']?.days, { '2030-02-18': 7 })
+  t.same(third.users['ada']?.days, { '2030-01-01': 5, '2030-02-18': 7 })
   t.ok('ada' in forgetUsers(third, new Set()).users)
-  const last = countUsage(third, [], NOW + 70 * DAY_MS)
-  t.same(Object.keys(forgetUsers(last, new Set()).users), [])
-  t.same(Object.keys(forgetUsers(last, new Set(['ada'])).users), ['ada'])
+  t.same(countUsage(third, [], NOW + 400 * DAY_MS).users['ada']?.days, { '2030-01-01': 5, '2030-02-01': 7 })
+  const last = [60, 90, 120].reduce((ledger, days) =>
+    countUsage(ledger, [{ id: '2', user: 'bob', bytes: days }], NOW + days * DAY_MS), third)
+  t.same(Object.keys(forgetUsers(last, new Set()).users), ['bob'])
+  t.same(Object.keys(forgetUsers(last, new Set(['ada'])).users), ['ada', 'bob'])
   t.end()
 })
 
 t.test('a node with too many users publishes fewer days, with the same sums for today, this week and month', t => {
   const days = { '2029-12-31': 1, '2030-01-02': 2, '2030-01-13': 4, '2030-01-14': 8, '2030-01-15': 16 }
   const users = { ada: { days, sessions: 1, bytes: 31 } }
-  t.equal(publishedUsage(users, NOW), users)
-  t.same(publishedUsage(users, NOW, 10)['ada']?.days, { '2030-01-01': 6, '2030-01-14': 8, '2030-01-15': 16 })
+  t.equal(publishedUsage(users, NOW).users, users)
+  t.same(publishedUsage(users, NOW, 10).users['ada']?.days, { '2030-01-01': 6, '2030-01-14': 8, '2030-01-15': 16 })
   const newYear = Date.parse('2030-01-01T01:00:00Z')
-  t.same(publishedUsage(users, newYear, 10)['ada']?.days, { '2029-12-31': 1, '2030-01-01': 30 })
+  t.same(publishedUsage(users, newYear, 10).users['ada']?.days, { '2029-12-31': 1, '2030-01-01': 30 })
   t.end()
 })
 
 t.test('a node publishes the usage of any user, and something without users', t => {
-  t.same(usageFacts(EMPTY_LEDGER, NOW), { 'node/bytes': 0 })
+  t.same(usageFacts(EMPTY_LEDGER, NOW), { 'node/bytes': 0, 'node/months': ['2028-01', '2030-01'] })
   const measured = ['_ada', 'bob'].map(user => ({ id: user, user, bytes: 5 }))
   const ledger = countUsage(EMPTY_LEDGER, measured, NOW)
   const facts = usageFacts(ledger, NOW)
-  t.same(Object.keys(facts), ['node/bytes', usageFact('_ada'), usageFact('bob')])
+  t.same(Object.keys(facts), ['node/bytes', 'node/months', usageFact('_ada'), usageFact('bob')])
   t.ok(Object.keys(facts).every(name => NAMES.fact.pattern.test(name)))
   t.end()
 })
@@ -88,6 +91,18 @@ t.test('a damaged file of a session stops no counting, and is reported once', as
     t.match(users, { ada: { bytes: 5 }, bob: { bytes: 7 } })
   }
   t.match(messages, [/^accounting\/1 is damaged, .* of ada/, /^accounting\/3 is damaged/])
+})
+
+t.test('a session that ended while the role was stopped counts on its own day', async t => {
+  const session = (bytes: number): string => `{"user":"ada","bytes":${bytes}}\n`
+  process.chdir(t.testdir({
+    'usage.json': JSON.stringify({ users: {}, counted: {}, day: '2029-12-30' }),
+    accounting: { 1: session(1), 2: session(2), 4: session(4) }
+  }))
+  for (const [id, day] of Object.entries({ 1: '2029-12-31', 2: '2020-01-01', 4: '2035-01-01' }))
+    utimesSync(`accounting/${id}`, new Date(day), new Date(day))
+  const { users } = await new Accounting().count({ node: 'N1', isHeard: true }, new Set(), NOW, () => {})
+  t.same(users['ada']?.days, { '2029-12-31': 1, '2030-01-15': 6 })
 })
 
 t.test('the output of ss is read for every form of address', t => {

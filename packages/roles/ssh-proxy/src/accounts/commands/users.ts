@@ -4,13 +4,11 @@
  */
 import { USER, type UserDefinition } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, notFound, steadyNow } from '@hivemind/role'
-import { formatDecimalSize } from '@hivemind/system'
 import * as z from 'zod'
 import { describeUser, isSuspended, userProblem } from '../../shared/access.ts'
-import { dayOf, monthOf, previousMonth } from '../../shared/accounting.ts'
 import { expiryNotes, parseExpiry } from '../../shared/expiry.ts'
 import { parsePublicKeys } from '../../shared/public-key.ts'
-import { bytesIn, parseQuota, periodAt, quotaText } from '../../shared/quota.ts'
+import { parseQuota, quotaText } from '../../shared/quota.ts'
 import {
   hasQuotaSuspension, NEW_USER, userName as name, USER_COLUMNS, type User, unknownUser, userOf
 } from '../../shared/user.ts'
@@ -18,65 +16,10 @@ import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { resetUsage } from '../enforcement.ts'
 import { withImpliedFields } from '../import/plan.ts'
 import { parseField, storedKeyLines } from '../import/user-file.ts'
-import { reportersText } from '../suspension.ts'
 import type { AccountsContext, AccountsView } from '../view.ts'
 import { applyAsk } from './apply.ts'
 import { importAsk, importCommand } from './import.ts'
-
-/** The traffic of a user in the current period, and how much of the quota is left. */
-function usageRow (user: User, { usage }: AccountsView, now: number) {
-  const days = usage.usageOf(user)
-  const quota = user.quota === '' ? null : parseQuota(user.quota)
-  const period = quota?.period ?? 'month'
-  const bytes = bytesIn(period, days, now)
-  return {
-    name: user.name, used: formatDecimalSize(bytes), bytes, quota: user.quota, quotaBytes: quota?.bytes ?? null,
-    left: quota === null ? '' : formatDecimalSize(Math.max(0, quota.bytes - bytes)), period,
-    until: new Date(periodAt(period, now).end).toISOString().slice(0, 10),
-    'reported-by': reportersText(usage.reportersOf(user, period, now)),
-    days: Object.fromEntries(Object.entries(days).sort())
-  }
-}
-
-/** The traffic under a name in a calendar month. Quotas are left out, since they may have been others then. */
-function monthRow (month: string, name: string, { usage }: AccountsView) {
-  const reporters = usage.reportersIn(month, name)
-  const bytes = reporters.reduce((sum, one) => sum + one.bytes, 0)
-  return {
-    name, month, used: formatDecimalSize(bytes), bytes, until: dayOf(periodAt('month', Date.parse(month)).end),
-    'reported-by': reportersText(reporters)
-  }
-}
-
-function monthReport (month: string, name: string | undefined, view: AccountsView, now: number) {
-  const kept = [previousMonth(now), monthOf(now)]
-  if (!kept.includes(month)) throw notFound(`usage is kept only for ${kept.join(' and ')}, and not for ${month}`)
-  const names = view.usage.names()
-  if (name === undefined) return names.toSorted().map(one => monthRow(month, one, view)).filter(one => one.bytes > 0)
-  if (!names.includes(name)) throw unknownUser(name)
-  return monthRow(month, name, view)
-}
-
-export const usageAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
-  name: z.string().max(63).optional().describe('Name of the user; by default all who have a quota or moved anything.'),
-  month: z.string().regex(/^\d{4}-\d\d$/, 'expected a month such as 2030-01').optional()
-    .describe('Show the totals of this or the previous calendar month, such as 2030-01.')
-}), ({ name, month }, { view }) => {
-  const now = steadyNow()
-  if (month !== undefined) return monthReport(month, name, view, now)
-  const users = view.users.toSorted((one, other) => one.name < other.name ? -1 : 1)
-  if (name === undefined) return users.map(user => ({ ...usageRow(user, view, now), days: undefined }))
-    .filter(({ quota, bytes }) => quota !== '' || bytes > 0)
-  const user = users.find(user => user.name === name)
-  if (user === undefined) throw unknownUser(name)
-  return usageRow(user, view, now)
-}, { reads: true })
-
-const usageCommand: CommandInput = {
-  about: 'Show what users have moved, and their quotas.', arguments: ['name'],
-  columns: ['name', 'used', 'quota', 'left', 'until', 'reported-by'],
-  examples: ['hivemind user usage', 'hivemind user usage ada -o json', 'hivemind user usage --month 2030-01']
-}
+import { usageAsk, usageCommand } from './usage.ts'
 
 const key = z.string().min(1).max(100_000).describe('Public key, as in a .pub file; several on lines of their own.')
 const groups = z.array(z.string().max(63)).max(64)

@@ -8,12 +8,12 @@
  * with only the usage that it could not report.
  */
 import { appendFileSync, mkdirSync } from 'node:fs'
-import { readdir, readFile, rm } from 'node:fs/promises'
+import { readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Context } from '@hivemind/role'
 import { readIfAny, replaceFile } from '@hivemind/system'
 import * as z from 'zod'
-import { countUsage, EMPTY_LEDGER, forgetUsers, type Ledger, type Measurement } from '../../shared/accounting.ts'
+import { countUsage, dayOf, EMPTY_LEDGER, forgetUsers, type Ledger, type Measurement } from '../../shared/accounting.ts'
 import { isLoggedIn } from '../limits.ts'
 import { type Connection, readState } from '../sessions.ts'
 import { connectionName, measureSockets } from './socket-counters.ts'
@@ -27,11 +27,14 @@ const ledgerSchema = z.object({
   users: usersSchema,
   counted: z.record(z.string(), amount),
   node: z.string().optional(),
+  day: z.string().optional(),
   unreported: usersSchema.default({})
 })
 
 interface NodeLedger extends Ledger {
   readonly node: string
+  /** The day of the last count. */
+  readonly day?: string | undefined
   /** The part of `users` that was counted since the node lost contact with its cluster. */
   readonly unreported: Ledger['users']
 }
@@ -65,11 +68,20 @@ function readLedger (node: string): NodeLedger {
   const text = readIfAny(LEDGER)
   if (text === null) return { ...EMPTY_LEDGER, node, unreported: {} }
   try {
-    const { users, counted, node: owner = node, unreported } = ledgerSchema.parse(JSON.parse(text))
-    return { users: owner === node ? users : unreported, counted, node, unreported }
+    const { users, counted, node: owner = node, day, unreported } = ledgerSchema.parse(JSON.parse(text))
+    return { users: owner === node ? users : unreported, counted, node, day, unreported }
   } catch {
     throw new Error(`${join(process.cwd(), LEDGER)} is damaged, so no bytes are counted; delete it to begin at zero`)
   }
+}
+
+/**
+ * sshd goes on while the role is stopped, so a session may have ended on an earlier day, when its file was last
+ * written. A time before the last count or in the future comes from a wrong clock.
+ */
+async function withEndDay (session: Measurement, lastCount: string, today: string): Promise<Measurement> {
+  const day = dayOf((await stat(sessionFile(session.id))).mtimeMs)
+  return day >= lastCount && day < today ? { ...session, day } : session
 }
 
 export class Accounting {
@@ -89,10 +101,12 @@ export class Accounting {
     const ids = await readdir(DIRECTORY).catch(() => [])
     const connections = new Map((readState()?.connections ?? []).map(one => [one.id, one]))
     const ended = ids.filter(id => !connections.has(id))
-    const measured = await this.#measure(ids, connections, log)
-    const { counted, unreported } = this.#ledger
+    const today = dayOf(now)
+    const { counted, unreported, day = today } = this.#ledger
+    const measured = await Promise.all((await this.#measure(ids, connections, log))
+      .map(async one => day === today || connections.has(one.id) ? one : await withEndDay(one, day, today)))
     this.#ledger = {
-      ...forgetUsers(countUsage(this.#ledger, measured, now), users), node,
+      ...forgetUsers(countUsage(this.#ledger, measured, now), users), node, day: today,
       unreported: isHeard ? {} : countUsage({ users: unreported, counted }, measured, now).users
     }
     this.#complete = new Set(ended)

@@ -1,4 +1,4 @@
-/** Each user's total for a month can be read throughout the next one, whatever has become of the proxies. */
+/** Each user's total for a month can be read for 24 months, whatever has become of the proxies. */
 import { USER } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
@@ -18,6 +18,8 @@ const ADA: ResourceRow = {
 class Site {
   readonly holder = harness(role)
   readonly proxies = new Map<string, Ledger>()
+  /** Proxies that are members, but whose reports the holder does not get. */
+  readonly away = new Set<string>()
   #now = Date.parse('2030-01-01')
 
   constructor (t: Test) {
@@ -26,42 +28,48 @@ class Site {
     this.holder.apply({ resources: [ADA] }).grant()
   }
 
-  /** Go to a time in 2030, at which ada moves bytes through some proxies. */
+  /** Go to a time, by default in 2030, at which ada moves bytes through some proxies. */
   async on (time: string, moved: Readonly<Record<string, number>> = {}): Promise<void> {
-    const now = Date.parse(`2030-${time}`)
+    const now = Date.parse(/^\d{4}/.test(time) ? time : `2030-${time}`)
     this.#now = now
     for (const [id, bytes] of Object.entries(moved))
       this.proxies.set(id, countUsage(this.proxies.get(id) ?? EMPTY_LEDGER, [{ id: time, user: 'ada', bytes }], now))
     await this.holder
       .apply({
         members: [...this.proxies.keys()].map(id => ({
-          id,
+          id: `N${id}`,
           name: id,
           addresses: [],
-          reachable: true,
+          reachable: !this.away.has(id),
           publishes: [USAGE]
         })),
-        feeds: [...this.proxies].map(([origin, ledger]) => ({
+        feeds: [...this.proxies].filter(([id]) => !this.away.has(id)).map(([origin, ledger]) => ({
           topic: USAGE,
-          origin,
+          origin: `N${origin}`,
           boot: 1,
           seq: now,
           at: now,
-          facts: usageFacts(ledger, now)
+          facts: usageFacts(countUsage(ledger, [], now), now)
         }))
       })
       .settled()
-    for (const work of ['saved', 'saved', 'compaction']) await this.holder.run(`every.${work}`)
+    // Saving comes first, because it must not drop a month that is not closed yet.
+    for (let round = 0; round < 3; round++)
+      for (const work of ['saved', 'compaction', 'months']) await this.holder.run(`every.${work}`)
   }
 
   async bytes (month?: string): Promise<number> {
     return (await this.holder.ask('user-usage', { name: 'ada', ...month && { month } }) as { bytes: number }).bytes
   }
 
-  get saved (): number { return this.holder.resources.filter(({ kind }) => kind === USAGE_KIND).length }
+  async report (month: string): Promise<unknown> { return await this.holder.ask('user-usage', { name: 'ada', month }) }
+
+  get saved (): number {
+    return this.holder.resources.filter(({ kind, name }) => kind === USAGE_KIND && !name.startsWith('month.')).length
+  }
 }
 
-t.test('the traffic of a proxy that is removed on 31 January is kept until March', async t => {
+t.test('the traffic of a proxy that is removed on 31 January is kept for 24 months', async t => {
   const site = new Site(t)
   await site.on('01-10', { a: 100 })
   site.proxies.clear()
@@ -71,9 +79,17 @@ t.test('the traffic of a proxy that is removed on 31 January is kept until March
   await site.holder.restart().settled()
   await site.on('02-28')
   t.same([await site.bytes('2030-01'), await site.bytes('2030-02'), await site.bytes()], [100, 0, 0])
+  t.has(await site.report('2030-01'), { 'reported-by': 'a (100B)' }, 'the proxy keeps its name')
   await site.on('03-01')
   t.equal(site.saved, 0)
-  await t.rejects(site.bytes('2030-01'), /only for 2030-02 and 2030-03/)
+  await site.holder.ask('user-remove', { name: 'ada' })
+  await site.holder.restart().settled()
+  await site.on('2032-01-31')
+  t.has(await site.report('2030-01'), { bytes: 100, complete: true })
+  await site.on('2032-02-01')
+  await t.rejects(site.bytes('2030-01'), /known from 2030-02 to 2032-02/)
+  await site.on('04-01')
+  t.equal(await site.bytes('2030-01'), 100, 'a clock that was ahead has not deleted it')
 })
 
 t.test('a total includes the last minute, and outlasts the 35 days that a proxy keeps', async t => {
@@ -117,7 +133,7 @@ t.test('a proxy that counts from zero in the next month is counted at once', asy
 t.test('a proxy with too many users for single days publishes the previous month while that fits', async t => {
   const users = { ada: { days: { '2030-01-10': 1, '2030-01-11': 2, '2030-02-01': 4 }, sessions: 1, bytes: 7 } }
   const daysWithin = (bytesMax: number): unknown =>
-    publishedUsage(users, Date.parse('2030-02-01'), bytesMax)['ada']?.days
+    publishedUsage(users, Date.parse('2030-02-01'), bytesMax).users['ada']?.days
   t.same([daysWithin(80), daysWithin(60)], [{ '2030-01-01': 3, '2030-02-01': 4 }, { '2030-02-01': 4 }])
 })
 
@@ -128,4 +144,60 @@ t.test('a report counts at once with a whole previous month, unless no proxy can
   await site.on('02-10')
   t.equal(await site.bytes('2030-01'), 1e15)
   t.same((await site.holder.problems()).map(({ type, object }) => [type, object]), [['false-report', 'node/b']])
+})
+
+for (const day of ['02-02', '03-02', '11-20']) {
+  t.test(`a proxy is missing from January until it delivers on ${day}, and then counts once`, async t => {
+    const site = new Site(t)
+    await site.on('01-31T23:00Z', { a: 100, b: 20 })
+    site.away.add('b')
+    await site.on('01-31T23:30Z', { b: 3 })
+    await site.holder.restart().settled()
+    await site.on(day, { a: 1 })
+    t.match(await site.report('2030-01'), { bytes: 120, complete: false, missing: ['b'], notes: [/of b are missing/] })
+    site.away.clear()
+    await site.on(day)
+    site.away.add('a').add('b')
+    await site.on(day)
+    await site.holder.restart().settled()
+    t.has(await site.report('2030-01'), { bytes: 123, complete: true }, 'a later absence changes nothing')
+    t.equal(await site.bytes(), 1)
+  })
+}
+
+t.test('the end of a month is saved at once, and a closed month no longer follows a proxy', async t => {
+  const site = new Site(t)
+  for (const time of ['01-31T23:58Z', '01-31T23:59Z']) await site.on(time, { a: 100 })
+  t.has(await site.report('2030-01'), { complete: false })
+  await site.on('02-01')
+  site.away.add('a')
+  await site.on('02-01')
+  await site.holder.restart().settled()
+  await site.on('03-01')
+  site.away.clear()
+  site.proxies.set('a', countUsage(EMPTY_LEDGER, [{ id: '1', user: 'ada', bytes: 900 }], Date.parse('2030-01-20')))
+  await site.on('03-02')
+  t.has(await site.report('2030-01'), { bytes: 200, complete: true })
+})
+
+t.test('a user who is removed before the first save keeps her traffic', async t => {
+  const site = new Site(t)
+  await site.holder.settled()
+  await site.holder.ask('user-remove', { name: 'ada' })
+  await site.on('01-10', { a: 100 })
+  await site.holder.restart().settled()
+  t.equal(await site.bytes(), 100)
+})
+
+t.test('the saved usage of release 0.1.4 enters the history, which marks the month before it began', async t => {
+  const site = new Site(t)
+  const users = [['ada', 30, { '2029-12-31': 10, '2030-01-01': 20 }]]
+  const definition = { node: 'Nold', added: [], at: Date.parse('2030-01-02'), users }
+  site.holder.apply({ resources: [ADA, { ...ADA, id: 'Rold', kind: USAGE_KIND, name: 'Nold.0', definition }] })
+  await site.on('01-03')
+  await site.on('06-01')
+  t.match(await site.report('2029-12'), { bytes: 10, complete: false, notes: [/history began after 2029-12/] })
+  t.has(await site.report('2030-01'), { bytes: 20, complete: true })
+  await t.rejects(site.report('2029-11'), /known from 2029-12/)
+  await t.rejects(site.report('2030-13'), /expected a month/)
 })

@@ -1,0 +1,98 @@
+/** `hivemind user usage`: the traffic of users in the period of their quota, or in a calendar month. */
+import { type Ask, type CommandInput, defineAsk, notFound, steadyNow } from '@hivemind/role'
+import { addMonths, formatDecimalSize, MONTH_PATTERN, monthOf, MONTHS_KEPT, previousMonth } from '@hivemind/system'
+import * as z from 'zod'
+import { oldestSingleDay } from '../../shared/accounting.ts'
+import { bytesIn, parseQuota, periodAt } from '../../shared/quota.ts'
+import { type User, unknownUser } from '../../shared/user.ts'
+import { reportersText } from '../suspension.ts'
+import type { AccountsView, LiveUsage } from '../view.ts'
+
+/** Every row names the missing proxies, so their number is limited. The note names all. */
+const MISSING_MAX = 8
+
+interface Report { readonly rows: readonly object[], readonly notes: readonly string[] }
+
+/** The traffic of a user in the current period, and how much of the quota is left. */
+function usageRow (user: User, { usage }: AccountsView, now: number) {
+  const days = usage.usageOf(user)
+  const quota = user.quota === '' ? null : parseQuota(user.quota)
+  const period = quota?.period ?? 'month'
+  const bytes = bytesIn(period, days, now)
+  const oldest = oldestSingleDay(now)
+  return {
+    name: user.name, used: formatDecimalSize(bytes), bytes, quota: user.quota, quotaBytes: quota?.bytes ?? null,
+    left: quota === null ? '' : formatDecimalSize(Math.max(0, quota.bytes - bytes)), period,
+    until: new Date(periodAt(period, now).end).toISOString().slice(0, 10),
+    'reported-by': reportersText(usage.reportersOf(user, period, now)),
+    days: Object.fromEntries(Object.entries(days).filter(([day]) => day >= oldest).sort())
+  }
+}
+
+const missingNotes = (proxies: readonly string[]): readonly string[] => proxies.length === 0 ? []
+  : [`incomplete: counts of ${proxies.join(', ')} are missing, and are added when they arrive`]
+
+function periodReport (name: string | undefined, view: AccountsView, now: number): Report {
+  const rows = view.users.filter(user => name === undefined || user.name === name)
+    .sort((one, other) => one.name < other.name ? -1 : 1)
+    .map(user => ({ ...usageRow(user, view, now), ...name === undefined && { days: undefined } }))
+  return { rows, notes: missingNotes(view.usage.missing().map(proxy => proxy.name)) }
+}
+
+/** The names that may have traffic in a month, and the total of each. A closed month no longer knows its proxies. */
+function totalsIn (month: string, usage: LiveUsage, now: number) {
+  if (month < previousMonth(now)) {
+    const totals = usage.history.totals(month)
+    return { names: [...totals.keys()], totalOf: (name: string) => ({ bytes: totals.get(name) ?? 0, reporters: [] }) }
+  }
+  const totalOf = (name: string) => {
+    const reporters = usage.reportersIn(month, name)
+    return { bytes: reporters.reduce((sum, one) => sum + one.bytes, 0), reporters }
+  }
+  return { names: usage.names(), totalOf }
+}
+
+/** All present users, and the removed ones with traffic. Quotas are left out, since they may have been others then. */
+function monthReport (month: string, wanted: string | undefined, { users, usage }: AccountsView, now: number): Report {
+  const kept = [...usage.history.months(now), monthOf(now)]
+  if (!kept.includes(month)) throw notFound(`usage is known from ${kept[0]} to ${kept.at(-1)}, and not for ${month}`)
+  const present = new Set(users.map(({ name }) => name))
+  const { names, totalOf } = totalsIn(month, usage, now)
+  const totals = [...new Set([...present, ...names])].filter(name => wanted === undefined || name === wanted).sort()
+    .map(name => ({ name, ...totalOf(name) }))
+    .filter(({ name, bytes }) => bytes > 0 || present.has(name) || name === wanted)
+  const hasEnded = month < monthOf(now)
+  const missing = (hasEnded ? usage.history.missing(month) : usage.missing().map(({ id }) => id)).map(usage.nameOf)
+  const notes = [...missingNotes(missing)]
+  if (hasEnded && usage.history.isEarlier(month))
+    notes.push(`incomplete: the history began after ${month}, so it has only what the proxies still knew then`)
+  const shared = {
+    month, until: `${addMonths(month, 1)}-01`, complete: hasEnded && notes.length === 0,
+    missing: missing.slice(0, MISSING_MAX)
+  }
+  const rows = totals.map(({ name, bytes, reporters }) =>
+    ({ name, used: formatDecimalSize(bytes), bytes, ...shared, 'reported-by': reportersText(reporters) }))
+  return { rows, notes }
+}
+
+export const usageAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
+  name: z.string().max(63).optional().describe('Name of the user; by default all.'),
+  month: z.string().regex(MONTH_PATTERN, 'expected a month such as 2030-01').optional()
+    .describe(`Show the totals of a calendar month, such as 2030-01: this one, or one of the last ${MONTHS_KEPT}.`)
+}), ({ name, month }, { view }) => {
+  const now = steadyNow()
+  const isRemoved = name !== undefined && !view.users.some(user => user.name === name)
+  const { rows, notes } = month !== undefined || isRemoved
+    ? monthReport(month ?? monthOf(now), name, view, now)
+    : periodReport(name, view, now)
+  const answer = rows.map((row, index) => index === 0 && notes.length > 0 ? { ...row, notes } : row)
+  if (name === undefined) return answer
+  if (answer.length === 0) throw unknownUser(name)
+  return answer[0]
+}, { reads: true })
+
+export const usageCommand: CommandInput = {
+  about: 'Show what users have moved, and their quotas.', arguments: ['name'], notes: 'notes',
+  columns: ['name', 'used', 'quota', 'left', 'until', 'reported-by'],
+  examples: ['hivemind user usage', 'hivemind user usage ada -o json', 'hivemind user usage --month 2030-01 -o csv']
+}
