@@ -13,7 +13,7 @@ export const HELP = `usage: npm run sim -- [SIMULATION] [options]
 
 Run simulated clusters from random seeds and check their properties.
 
-  SIMULATION       raft, kernel, tasks, restores, moves, joins, forgeries, epochs, swim or size
+  SIMULATION       raft, kernel, tasks, restores, moves, joins, forgeries, epochs, links, swim or size
                    (default: raft and kernel)
   --world NAME     the same as SIMULATION
   --seeds N        number of seeds (default 100; swim and size 1)
@@ -74,7 +74,7 @@ export function parseOptions (words: readonly string[]): Options {
     wanted === undefined ? name === 'raft' || name === 'kernel' : name === wanted
   )
   if (simulations.length === 0 && wanted !== 'swim' && wanted !== 'size')
-    throw new Error(`unknown simulation ${wanted}, expected raft, kernel, tasks, restores, moves, joins, forgeries, epochs, swim or size`)
+    throw new Error(`unknown simulation ${wanted}, expected raft, kernel, tasks, restores, moves, joins, forgeries, epochs, links, swim or size`)
   if (seed !== undefined && (values.seeds ?? values.from) !== undefined) {
     throw new Error('--seed runs a single seed and cannot be combined with --seeds or --from')
   }

@@ -5,22 +5,25 @@
  */
 import type { Checker, Failure } from './history.ts'
 import {
-  simulateEpochs, simulateForgeries, simulateJoins, simulateKernel, simulateMoves, simulateRestores, simulateTasks
+  simulateEpochs, simulateForgeries, simulateJoins, simulateKernel, simulateLinks, simulateMoves, simulateRestores,
+  simulateTasks
 } from './kernel/run.ts'
 import { simulateRaft } from './raft/run.ts'
 
 /**
  * `tasks` is the kernel simulation with roles, tasks and cron jobs, `restores` the one with disks of the past, `moves`
  * the one with changed addresses, `joins` the one with nodes that die while they join, `forgeries` the one with a
- * member that forges messages, `epochs` the one with nodes that are shut out.
+ * member that forges messages, `epochs` the one with nodes that are shut out, `links` the one with broken links.
  */
-export type SimulationName = 'raft' | 'kernel' | 'tasks' | 'restores' | 'moves' | 'joins' | 'forgeries' | 'epochs'
+export type SimulationName =
+  'raft' | 'kernel' | 'tasks' | 'restores' | 'moves' | 'joins' | 'forgeries' | 'epochs' | 'links'
 export const SIMULATIONS: readonly SimulationName[] =
-  ['raft', 'kernel', 'tasks', 'restores', 'moves', 'joins', 'forgeries', 'epochs']
+  ['raft', 'kernel', 'tasks', 'restores', 'moves', 'joins', 'forgeries', 'epochs', 'links']
 
 /** Default duration of the faults. */
 export const FAULT_TICKS: Readonly<Record<SimulationName, number>> = {
-  raft: 1_000, kernel: 2_000, tasks: 2_000, restores: 600, moves: 600, joins: 600, forgeries: 2_000, epochs: 2_000
+  raft: 1_000, kernel: 2_000, tasks: 2_000, restores: 600, moves: 600, joins: 600, forgeries: 2_000, epochs: 2_000,
+  links: 600
 }
 
 const RUNNERS = {
@@ -31,7 +34,8 @@ const RUNNERS = {
   moves: simulateMoves,
   joins: simulateJoins,
   forgeries: simulateForgeries,
-  epochs: simulateEpochs
+  epochs: simulateEpochs,
+  links: simulateLinks
 } as const
 
 export interface RunOptions {

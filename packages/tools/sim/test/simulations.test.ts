@@ -105,6 +105,15 @@ t.test('a member that is shut out gets no log through crashes and partitions, an
   ]) t.ok((counts[what] ?? 0) > 0, what)
 })
 
+t.test('every role gets a holder that reaches the leader while links stay broken', async t => {
+  const { failures, counts } = await live('links', 1, 4)
+  t.same(failures.map(failureText), [])
+  for (const what of [
+    'links broken in one direction', 'links broken in both directions', 'nodes that can only dial',
+    'broken links with a leader'
+  ]) t.ok((counts[what] ?? 0) > 0, what)
+})
+
 for (const { simulation, seed, showed } of REGRESSIONS) {
   t.test(`${simulation} seed ${seed} violates nothing: ${showed}`, async t => {
     const sum = newSummary()

@@ -63,9 +63,11 @@ function updateLink (sim: KernelSimulation, link: Link, low: KernelNode, high: K
   const admission = admissionOf(low, high)
   const admitted = admission === 'both'
   const [there, back] = [isCut(sim.net, low.id, high.id), isCut(sim.net, high.id, low.id)]
-  const reach = there || back ? 'none' : admission
+  const isDialable = !sim.dialOnly.has(low.id) || !sim.dialOnly.has(high.id)
+  const reach = there || back || !isDialable ? 'none' : admission
   if (visits(sim, link, one, low, reach) || visits(sim, link, another, high, reach)) return
-  const usable = admitted && !(there && back) && ((!there && !back) || (sim.halfOpen && link.connection > 0))
+  const usable = admitted && isDialable && !(there && back) &&
+    ((!there && !back) || (sim.halfOpen && link.connection > 0))
   const living = link.connection > 0 && one.boot === low.boot && another.boot === high.boot &&
     low.kernel !== null && high.kernel !== null
   if (link.connection > 0 && !living) link.connection = 0
@@ -75,7 +77,7 @@ function updateLink (sim: KernelSimulation, link: Link, low: KernelNode, high: K
   }
   closeEnd(sim, link, one, low, admitted)
   closeEnd(sim, link, another, high, admitted)
-  if (!usable || one.boot > 0 || another.boot > 0 || !(finds(low, high) || finds(high, low))) {
+  if (!usable || one.boot > 0 || another.boot > 0 || !(dials(sim, low, high) || dials(sim, high, low))) {
     link.opensAt = 0
   } else if (link.opensAt === 0) {
     link.opensAt = sim.tick + between(sim, 1, 5)
@@ -133,6 +135,10 @@ const finds = (from: KernelNode, to: KernelNode): boolean =>
   to.address === homeOf(to.id) || from.toldAddresses.includes(to.address) ||
   admits(from, to)?.addresses.includes(to.address) === true
 
+/** A node that nobody can dial is connected only if it wants the connection itself. */
+const dials = ({ dialOnly }: KernelSimulation, from: KernelNode, to: KernelNode): boolean =>
+  finds(from, to) && !dialOnly.has(to.id) && (!dialOnly.has(from.id) || admits(from, to)?.keep === true)
+
 const isPaused = ({ tick }: KernelSimulation, { disk }: KernelNode): boolean => tick < disk.pausedUntil
 
 /** A side that no longer accepts the other closes at once; other failures are noticed sooner or later. */
@@ -185,7 +191,7 @@ export function sendJoinRequest (
   const number = sim.nextNumber++
   sim.joinRequests.set(number, { node: node.id, boot: node.boot, id })
   const delay = (): number => 1 + draw(sim, sim.faults.delayTicksMax)
-  const target = [...sim.nodes.values()].find(one => one.address === address)
+  const target = [...sim.nodes.values()].find(one => one.address === address && !sim.dialOnly.has(one.id))
   const reached = target?.kernel != null && !isCut(sim.net, node.id, target.id) && !isCut(sim.net, target.id, node.id)
   if (!reached) return schedule(sim, delay(), () => { failJoinRequest(sim, number, address) })
   const message = hashedProof(effect.message)

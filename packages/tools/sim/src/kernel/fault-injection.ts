@@ -15,15 +15,19 @@ import { type KernelSimulation, schedule } from './simulation.ts'
 import { flipSomeBit, mayHaveDiskFault, mayLose } from './storage.ts'
 
 export function injectFaults (sim: KernelSimulation): void {
+  injectNodeFaults(sim)
+  injectPartitions(sim)
+  if (permille(sim, sim.faults.blackoutPermille / 2)) blackout(sim)
+  if (sim.workload.wipes && permille(sim, 2)) wipeSomeDisk(sim)
+}
+
+export function injectNodeFaults (sim: KernelSimulation): void {
   for (const node of sim.nodes.values()) {
     if (sim.withoutPower.delete(node.id)) cutPower(sim, node)
     else if (node.opening) continue
     else if (node.kernel !== null) injectNodeFault(sim, node)
     else if (sim.tick >= node.upAt) restart(sim, node)
   }
-  injectPartitions(sim)
-  if (permille(sim, sim.faults.blackoutPermille / 2)) blackout(sim)
-  if (sim.workload.wipes && permille(sim, 2)) wipeSomeDisk(sim)
 }
 
 function blackout (sim: KernelSimulation): void {

@@ -23,6 +23,7 @@ import { toolsOf } from './kernel-tools.ts'
 import { type KernelNode, newNode } from './node.ts'
 import { stepInputs } from './node-effects.ts'
 import { bootNode } from './node-lifecycle.ts'
+import { breakLinks } from './phases/broken-links.ts'
 import { copyDisks } from './phases/copied-disks.ts'
 import { failJoins } from './phases/failed-joins.ts'
 import { runLivenessPhase } from './phases/liveness-phase.ts'
@@ -110,6 +111,14 @@ export const simulateMoves = (choices: KernelOptions): Promise<KernelSimulation>
 export const simulateJoins = (choices: KernelOptions): Promise<KernelSimulation> =>
   simulate(choices, null, failJoins, '0.1.1')
 
+/** A healthy cluster with roles and tasks, whose links then break for a long time. */
+export function simulateLinks ({ seed, ticks, traced, checkers }: KernelOptions): Promise<KernelSimulation> {
+  const base = { ...newSimulation(seed, checkers ?? allCheckers(), traced), faults: NO_FAULTS }
+  const workload = { ...drawWorkload(base), wipes: false, clients: 1 }
+  const tasks = newTaskWorkload(seed)
+  return withLimits(workload.limits, () => runScenario(base, workload, ticks, breakLinks, '0.1.4', tasks))
+}
+
 /** What happens to a healthy cluster. */
 type Scenario = (sim: KernelSimulation) => Promise<void>
 
@@ -127,9 +136,10 @@ function simulate (
 }
 
 async function runScenario (
-  base: Simulation, workload: Workload, ticks: number, scenario: Scenario, release: string
+  base: Simulation, workload: Workload, ticks: number, scenario: Scenario, release: string,
+  tasks: TaskWorkload | null = null
 ): Promise<KernelSimulation> {
-  const sim = newKernelSimulation(base, workload, null, release)
+  const sim = newKernelSimulation(base, workload, tasks, release)
   while (sim.tick < ticks && !hasFailed(sim)) {
     guarded(sim, () => { injectFaults(sim) }) // There are none, but this starts the nodes that join.
     await runTick(sim)
@@ -170,7 +180,7 @@ function newKernelSimulation (
     subscribers: ['s1', 's2'].map(newSubscriber), operator: newOperator(), removed: new Set(), scheduled: new Map(),
     nextNumber: 1, faultyDisk: lies ? nodeId(pick(base, ['a', 'b', 'c'])) : null, votersMin: lies ? 3 : 2,
     withoutPower: new Set(), wrongClocks: wrongClocks(prng(base.seed)), halfOpen: false, workload, release, tasks,
-    forger: base.forger ?? null, shutOuts: base.shutOuts ?? null, stepInputs
+    forger: base.forger ?? null, shutOuts: base.shutOuts ?? null, dialOnly: new Set(), stepInputs
   }
   const founder = { id: FOUNDER, name: FOUNDER, addresses: [`${FOUNDER}:1`], version: release }
   const entries = bootstrapEntries(

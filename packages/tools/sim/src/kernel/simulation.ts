@@ -39,6 +39,8 @@ export interface KernelSimulation extends Simulation {
   readonly withoutPower: Set<NodeId>
   /** The current one-way partition leaves connections open. */
   halfOpen: boolean
+  /** Nodes that nobody can dial. */
+  readonly dialOnly: Set<NodeId>
   readonly workload: Workload
   /** The release that all nodes run. */
   readonly release: string

@@ -51,7 +51,7 @@ export function runTasks (sim: KernelSimulation, one: TaskWorkload): void {
   }
 }
 
-const ROLE = { version: '1.0.0', source: { type: 'path', at: '/r' }, members: [], performs: [], requires: [],
+export const ROLE = { version: '1.0.0', source: { type: 'path', at: '/r' }, members: [], performs: [], requires: [],
   bootstrapRequires: [], degraded: 'stop', watches: { members: false, resources: [] },
   proposes: { events: [], resources: [], keys: [] }, config: {}, from: 0,
   actions: [{ name: 'fill', about: '', repeatable: true }] } as const
