@@ -16,9 +16,9 @@ export async function waitForVoterChange (
   client: Client,
   member: { id: string, name: string },
   wanted: 'voter' | 'none',
-  waitMs: number
+  waitMs: number,
+  hint = 'The change continues. Watch it with: hivemind cp peers -w'
 ): Promise<void> {
-  const hint = 'The change continues. Watch it with: hivemind cp peers -w'
   const until = performance.now() + waitMs
   const began = performance.now()
   for (;;) {

@@ -1,7 +1,7 @@
 /** `hivemind cp`: lists and changes the voters, which form the control plane. */
 import type { Client, ControlPlanePeer, Member } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
-import { defineCommand } from '@hivemind/command'
+import { type Context, defineCommand } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import {
   conditionWord, formatCount, reasonOf, reasonOption, renderTable, resultOf,
@@ -105,7 +105,8 @@ export const cpReplace = defineCommand({
   details:
     'NEW first catches up as a learner. Then a single configuration change swaps the two, so the number of voters ' +
       'never ' +
-    'drops. This requires a quorum. Both nodes remain members. Ctrl-C stops the wait, not the change; repeat the command to wait again.',
+    'drops. This requires a quorum. Both nodes remain members. Ctrl-C stops the wait, not the change; repeat the command to wait again. ' +
+    'A single voter is replaced as by cp add and cp remove, and even --detach waits for the first of these.',
   examples: ['hivemind cp replace c d', 'hivemind cp replace c d --yes --detach'],
   operands: [{ name: 'OLD', about: 'Name or ID of a voter.' }, { name: 'NEW', about: 'Name or ID of another node.' }],
   options: {
@@ -123,7 +124,8 @@ export const cpReplace = defineCommand({
       body: { by, ...reasonOf(options.reason) }
     }).catch(async (error: unknown) => {
       if (await isReplaced(client, error, found.item, by)) return null
-      throw error
+      if (!(error instanceof HivemindError) || error.code !== 'HIVE_VOTER_LAST') throw error
+      return await replaceOnlyVoter(context, found.item, by, options)
     })
     const { member, by: successor } = reply?.item ?? {
       member: found.item, by: (await client.call('member-show', { params: { name: by } })).item
@@ -143,6 +145,19 @@ export const cpReplace = defineCommand({
     return EXIT.ok
   }
 })
+
+/** The log takes no entry after which no present voter would stay, so the successor has to vote first. */
+async function replaceOnlyVoter (
+  context: Context, old: Pick<Member, 'id' | 'name'>, name: string,
+  { reason, wait }: { readonly reason?: string | undefined, readonly wait: number }
+) {
+  const client = await context.client()
+  const { item: { member: by } } = await client.call('control-plane-add', { params: { name }, body: reasonOf(reason) })
+  const hint = `When hivemind cp peers shows that ${by.name} votes, run: hivemind cp remove ${old.name}`
+  await waitForVoterChange(context, client, by, 'voter', wait, hint)
+  const reply = await client.call('control-plane-remove', { params: { name: old.id }, query: reasonOf(reason) })
+  return { ...reply, kind: 'VoterReplaced' as const, item: { ...reply.item, by } }
+}
 
 const namedOf = ({ id, name }: { readonly id: string, readonly name: string }) => ({ id, name })
 
