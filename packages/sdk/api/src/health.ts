@@ -76,7 +76,7 @@ const warning = (cause: string, ...steps: readonly Step[]): Fault => ({ severity
 export const quorumProblem = ({ name, degraded, degradedReason, quorum }: Status, age: Age): RaisedProblem =>
   sharedProblem('no-quorum', 'cluster', {
     reason: degradedReason || 'no leader', node: name, isShutOut: age.shutOut === true,
-    isElection: !degraded && quorum.reachable >= quorum.voters
+    isElection: !degraded && quorum.reachable >= quorum.voters, reachesNoVoter: quorum.reachable === 0
   })
 
 /**

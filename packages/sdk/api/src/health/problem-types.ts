@@ -49,19 +49,31 @@ function absenceSteps ({ node, isVoter, hasData, shutOutEpoch }: AbsentNode): re
   ]
 }
 
+export interface LostQuorum {
+  readonly reason: string
+  readonly node: string
+  readonly isShutOut: boolean
+  readonly isElection?: boolean
+  /** Such a node cannot tell a dead cluster from one that lives on with other voters. */
+  readonly reachesNoVoter?: boolean
+}
+
 export const SHARED_TYPES = {
   'no-quorum': defineProblem({
     about: ['cluster'], reporter: 'voter', severity: 'critical',
     meaning: 'Too few voters answer, or this node is shut out, so nothing can be changed.',
     advice: 'Start the voters, or approve the node. If the voters are lost for good, ' +
       '[recover the cluster](../how-to/recovery.md) from a survivor.',
-    cause: ({ reason }: { reason: string, node: string, isShutOut: boolean, isElection?: boolean }) => reason,
-    remedy: ({ node, isShutOut, isElection }) => {
+    cause: ({ reason }: LostQuorum) => reason,
+    remedy: ({ node, isShutOut, isElection, reachesNoVoter }) => {
       if (isShutOut) return [step('If this node may return, run on a voter: ', hivemind`join-request approve ${node}`)]
       if (isElection) return [step('This agent reaches all voters, so wait a few seconds for the election.')]
       return [
         step('See which voters this agent does not reach: ', hivemind`cp peers`, '.'),
         step('Start them, or repair the network if they are up.'),
+        ...reachesNoVoter
+          ? [step('If other nodes have replaced them, name one of these: ', hivemind`agent start --peer ADDRESS`, '.')]
+          : [],
         step('If they are lost for good, stop the agent of a survivor (', hivemind`agent stop`, '),'),
         step('and run there: ', hivemind`recover plan DATA_DIRECTORY`)
       ]
