@@ -26,6 +26,8 @@ export type Input =
   | { readonly type: 'gone', readonly peer: NodeId }
   /** An operator vouches for the member at an address, see membership/raft-peers.ts. */
   | { readonly type: 'vouched', readonly peer: NodeId }
+  /** The same for a node that this one does not know, because it may have joined later. */
+  | { readonly type: 'vouched-stranger', readonly address: string }
   /** A local client's request. An `answer` effect with the same id always follows, within `deadlineTicks`. */
   | { readonly type: 'request', readonly id: number, readonly deadlineTicks: number, readonly request: Request }
   /**

@@ -43,6 +43,7 @@ export function idleTicks (kernel: Kernel): number {
 function hasWorkEachTick (kernel: Kernel): boolean {
   const { observing, heldJoins, leavingPeers, swim, control, self } = kernel
   if (kernel.phase !== 'member' || kernel.stopping !== null || kernel.suspended !== null) return true
+  if (kernel.vouchedStrangers.size > 0) return true
   if (kernel.knownPeers !== null || kernel.joining?.step === 'requires') return true
   if (heldJoins.length > 0 || leavingPeers.size > 0 || isUnreachable(control, self)) return true
   const { changed, reports, unconfirmed, incarnations, proposedAt, decidableAt } = observing

@@ -255,6 +255,8 @@ const emptyPeers = (startIndex: Index) => ({
   lineageClaimedBy: null,
   otherLineages: new Map<NodeId, number>(),
   vouchedPeers: new Set<NodeId>(),
+  vouchedStrangers: new Map<NodeId, string>(),
+  strangerGreetings: new Map<string, number>(),
   doubtedPeers: new Set<NodeId>(),
   foreignNodes: new Set<NodeId>(),
   nextHelloAt: ticks(0),

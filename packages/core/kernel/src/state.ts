@@ -275,6 +275,10 @@ export interface Kernel {
   readonly voterReports: Map<NodeId, VoterReport>
   /** Members that an operator named when this node knew no leader: it believes them like voters until it has one. */
   readonly vouchedPeers: Set<NodeId>
+  /** The addresses of those among them that the log did not name. They are admitted for just as long. */
+  readonly vouchedStrangers: Map<NodeId, string>
+  /** By a vouched address with an unknown node: the id of the last greeting, whose answer tells who that is. */
+  readonly strangerGreetings: Map<string, number>
   /** Members that this node did not believe, as the log of the agent says. */
   readonly doubtedPeers: Set<NodeId>
   /** This node's own session, for requests without one. */

@@ -28,7 +28,8 @@ import { advance, idleTicks } from './next-deadline.ts'
 import { joinWatchTick } from './proposals/never-ready.ts'
 import { followThroughVoter } from './replication/cut-off-voter.ts'
 import {
-  answerLeaderQuery, handleHelloReply, handleLeaderReply, handleVouched, helloTick, leaderQueryTick, noteLostPeer
+  answerLeaderQuery, greetStranger, handleHelloReply, handleLeaderReply, handleVouched, helloTick, leaderQueryTick,
+  noteLostPeer
 } from './replication/leader-discovery.ts'
 import {
   followTick, handlePullEnd, handlePulledEntries, handleUpstreamStatus, installState, isFetching, notePullProgress
@@ -84,6 +85,7 @@ function dispatch (kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effe
     case 'gone':
       return handleUnreachable(kernel, input.peer, effects)
     case 'vouched': return handleVouched(kernel, input.peer, effects)
+    case 'vouched-stranger': return greetStranger(kernel, input.address, effects)
     case 'request':
       return submitRequest(kernel, { type: 'client', id: input.id }, input.deadlineTicks, input.request, effects)
     case 'join-asked':
@@ -91,7 +93,7 @@ function dispatch (kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effe
     case 'join-answered':
       return kernel.phase === 'joining'
         ? handleJoinReply(kernel, input.from, input.reply, effects)
-        : handleHelloReply(kernel, input.from, input.reply, effects)
+        : handleHelloReply(kernel, input, effects)
     case 'join-failed':
       return kernel.phase === 'joining' ? handleJoinFailure(kernel, input.error, effects) : undefined
     case 'persisted':

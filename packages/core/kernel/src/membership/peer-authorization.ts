@@ -44,6 +44,7 @@ export function isKeptOut (kernel: Kernel, id: NodeId): boolean {
 export function isAdmitted (kernel: Kernel, id: NodeId): boolean {
   if (kernel.control.members.has(id)) return !isKeptOut(kernel, id)
   if (kernel.control.tombstones.has(id)) return false
+  if (kernel.vouchedStrangers.has(id)) return true
   if (kernel.knownPeers?.peers.some(peer => peer.id === id) || joinRelay(kernel)?.id === id) return true
   const digest = kernel.joining?.digest
   return digest != null && isBeforeApproval(kernel) && digest.peers.some(peer => peer.id === id)

@@ -27,6 +27,8 @@ export function admittedPeers (kernel: Kernel): readonly Peer[] {
   if (kernel.control.members.size > 0 && !isBeforeApproval(kernel)) peers.clear()
   for (const peer of kernel.knownPeers?.peers ?? [])
     if (!kernel.control.tombstones.has(peer.id)) peers.set(peer.id, { ...peer, keep: true })
+  for (const [id, address] of kernel.vouchedStrangers)
+    if (!kernel.control.tombstones.has(id)) peers.set(id, { id, name: id, addresses: [address], keep: true })
   for (const member of kernel.control.members.values()) {
     const { id, name } = member
     // Every member is connected to the control plane, to the members that it probes, and to the replicas of its topics.

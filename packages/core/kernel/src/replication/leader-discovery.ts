@@ -10,16 +10,19 @@ import { appliedVoters, isNamedAfter } from '../consensus/applied-configuration.
 import { knownLeader, shutOutReporter } from '../consensus/known-leader.ts'
 import { dissentingMember, isOutOfTouch } from '../consensus/split-cluster.ts'
 import { type Effects, note, type Peer } from '../effect.ts'
+import type { Input } from '../input.ts'
 import { reportForeignNode } from '../join/join-admission.ts'
 import { stopIfCloned } from '../membership/advertised-addresses.ts'
 import { fence, isEvictionTrusted, isRecovered, mayHaveOldEpoch } from '../membership/eviction.ts'
 import { isAdmitted, stamp } from '../membership/peer-authorization.ts'
-import { admittedPeers } from '../membership/peers.ts'
+import { admittedPeers, updatePeers } from '../membership/peers.ts'
 import { isRaftPeer, isReportBelieved, noteDoubt, queryVoters, recordVoterReport } from '../membership/raft-peers.ts'
-import type { AskMessage, JoinReply } from '../message.ts'
+import type { AskMessage } from '../message.ts'
 import type { Kernel, VoterReport } from '../state.ts'
 import { fetchSnapshot } from './log-follower.ts'
 import { switchToFollow } from './replication-mode.ts'
+
+type HelloAnswer = Input & { type: 'join-answered' }
 
 /** Between two greetings until a member has confirmed our membership. */
 const HELLO_TICKS = 10
@@ -40,6 +43,7 @@ const LEADERLESS_TICKS = 150
 
 /** Greet a member: until one has answered, whenever none is connected, and now and then while no leader is known. */
 export function helloTick (kernel: Kernel, effects: Effects): void {
+  forgetStrangers(kernel, effects)
   helloMissingPeers(kernel, effects)
   if (kernel.phase !== 'member' || kernel.tick < kernel.nextHelloAt) return
   const leaderAddress = addressOfUnaskedLeader(kernel)
@@ -127,6 +131,34 @@ export function handleVouched (kernel: Kernel, peer: NodeId, effects: Effects): 
     sendHello(kernel, address, effects)
 }
 
+/** An operator vouches for an address. All that this node knew may have been replaced by members that joined later. */
+export function greetStranger (kernel: Kernel, address: string, effects: Effects): void {
+  if (kernel.phase !== 'member') return
+  kernel.strangerGreetings.set(address, kernel.nextJoinId)
+  sendHello(kernel, address, effects)
+}
+
+/** Admit the node that answers such a greeting, unless it was removed, or a mistyped address led to another cluster. */
+function admitStranger (kernel: Kernel, { id, from, reply }: HelloAnswer, effects: Effects): void {
+  const [address] = [...kernel.strangerGreetings].find(([, greeting]) => greeting === id) ?? []
+  if (address === undefined) return
+  kernel.strangerGreetings.delete(address)
+  const isOfCluster = reply.type === 'refused'
+    ? FENCING_CODES.has(reply.error.code) || reply.error.code === 'HIVE_MEMBER_SHUT_OUT'
+    : reply.type === 'welcome' && reply.cluster === stamp(kernel).cluster
+  if (!isOfCluster || kernel.control.members.has(from) || kernel.control.tombstones.has(from)) return
+  kernel.vouchedPeers.add(from)
+  kernel.vouchedStrangers.set(from, address)
+  updatePeers(kernel, effects)
+}
+
+/** Once this node has caught up, only its log says who is admitted. */
+function forgetStrangers (kernel: Kernel, effects: Effects): void {
+  if (kernel.vouchedStrangers.size === 0 || kernel.vouchedPeers.size > 0) return
+  kernel.vouchedStrangers.clear()
+  updatePeers(kernel, effects)
+}
+
 function sendHello (kernel: Kernel, address: string, effects: Effects): void {
   const isUnconfirmed = mayHaveOldEpoch(kernel)
   // The epoch of the start: the log may have brought a later one from a member that was cut off as well.
@@ -136,8 +168,9 @@ function sendHello (kernel: Kernel, address: string, effects: Effects): void {
   effects.push({ type: 'join-request', lane: 'early', id: kernel.nextJoinId++, address, message })
 }
 
-
-export function handleHelloReply (kernel: Kernel, from: NodeId, reply: JoinReply, effects: Effects): void {
+export function handleHelloReply (kernel: Kernel, answer: HelloAnswer, effects: Effects): void {
+  const { from, reply } = answer
+  admitStranger(kernel, answer, effects)
   if (reply.type === 'welcome') {
     if (reply.known !== undefined) stopIfCloned(kernel, reply.known, effects)
     if (reply.cluster !== stamp(kernel).cluster || reply.standing !== 'member') return

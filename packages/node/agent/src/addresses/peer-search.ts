@@ -63,8 +63,9 @@ export class PeerSearch {
     const { net, runtime, log } = this.#options
     const before = this.#found.get(address)
     const isConnected = net.peers().some(({ id, connected }) => connected && id === before)
-    const peer = isConnected ? before : await net.connect(address).catch(() => undefined) // It is tried again.
-    if (peer === undefined) return void this.#found.delete(address)
+    const peer = isConnected ? before : await net.connect(address).catch(() => null) // It is tried again.
+    if (peer === undefined && isVouched) runtime.feed({ type: 'vouched-stranger', address })
+    if (peer === undefined || peer === null) return void this.#found.delete(address)
     if (isVouched) runtime.feed({ type: 'vouched', peer })
     if (isConnected) return
     this.#found.set(address, peer)
