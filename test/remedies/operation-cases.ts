@@ -67,7 +67,7 @@ const NOTIFIER = casesOf('notifier', [
   { raises: ['no-channel'], input: 'hook.url', ends: true },
   {
     raises: ['not-sent', 'recipient-refused'], values: { JSON: '{"from":"hive@example.org","to":["ops@example.org"]}' },
-    compute: () => channelProblems([['mail', { send: async () => [], refused: ['gone'], failure: { cause: '554' } }]])
+    compute: () => channelProblems([['mail', { sender: {}, refused: ['gone'], failure: { cause: '554' } }]])
   }
 ])
 

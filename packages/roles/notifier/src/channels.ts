@@ -2,12 +2,16 @@
 import { readFileSync } from 'node:fs'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import type { Context } from '@hivemind/role'
-import { postJson, sendMail, urlIn } from '@hivemind/system/notices'
-import { type Channel, type Config, SECRETS } from './config.ts'
+import { checkMailServer, checkWebHook, pingMonitor, postJson, sendMail, urlIn } from '@hivemind/system/notices'
+import { type Channel, type Config, HEARTBEAT_SECRET, SECRETS } from './config.ts'
 import type { Message } from './notices.ts'
 
-/** @returns the recipients that the server has refused, if it has accepted at least one other */
-export type Send = (message: Message) => Promise<readonly string[]>
+export interface Sender {
+  /** @returns the recipients that the server has refused, if it has accepted at least one other */
+  readonly send: (message: Message) => Promise<readonly string[]>
+  /** Try the channel without disturbing anybody. */
+  readonly check: () => Promise<void>
+}
 
 /**
  * Read the secret of a channel, and return its sender.
@@ -15,18 +19,33 @@ export type Send = (message: Message) => Promise<readonly string[]>
  * @returns null if the channel is not set up
  * @throws if its setup is incomplete, or its secret cannot be read
  */
-export async function openChannel (channel: Channel, context: Context<Config>): Promise<Send | null> {
+export async function openChannel (channel: Channel, context: Context<Config>): Promise<Sender | null> {
   const { secret, config: { mail, caFile }, signal } = context
   const url = await urlIn(secret, SECRETS[channel])
   if (url !== null) trust(caFile)
   if (channel === 'webhook') {
-    return url === null ? null : async message =>
-      await postJson(url, { ...message, text: inert(message.text) }, signal).then(() => [])
+    return url === null ? null : {
+      send: async message => await postJson(url, { ...message, text: inert(message.text) }, signal).then(() => []),
+      check: async () => await checkWebHook(url)
+    }
   }
   if (url === null && mail === undefined) return null
   if (url === null) throw new Error(`the setting mail needs the secret ${SECRETS.mail}, which is not set`)
   if (mail === undefined) throw new Error(`the secret ${SECRETS.mail} needs the setting mail, with from and to`)
-  return async ({ id, subject, text }) => await sendMail(url, { ...mail, id, subject, text }, true)
+  return {
+    send: async ({ id, subject, text }) => await sendMail(url, { ...mail, id, subject, text }, true),
+    check: async () => await checkMailServer(url)
+  }
+}
+
+export type Ping = (signal: AbortSignal) => Promise<void>
+
+/** @returns null if no heartbeat is set up */
+export async function openMonitor ({ secret, config }: Context<Config>): Promise<Ping | null> {
+  const url = await urlIn(secret, HEARTBEAT_SECRET)
+  if (url === null) return null
+  trust(config.caFile)
+  return async signal => await pingMonitor(url, signal)
 }
 
 /** Set the trusted CAs for the whole process, which is safe because the role makes no other connections. */

@@ -2,19 +2,30 @@
 import { randomUUID } from 'node:crypto'
 import { type Ask, type CommandInput, defineAsk, incomplete } from '@hivemind/role'
 import * as z from 'zod'
-import { openChannel } from './channels.ts'
-import { CHANNELS, type Config, SECRETS } from './config.ts'
+import { openChannel, openMonitor } from './channels.ts'
+import { CHANNELS, type Channel, type Config, SECRETS } from './config.ts'
 import type { NotifierContext } from './holder.ts'
 import type { NotifierView } from './view.ts'
 
-async function sendTest (context: NotifierContext): Promise<object[]> {
+/** @returns the recipients that were refused; null if the channel is not set up */
+async function tryChannel (
+  channel: Channel | 'heartbeat', context: NotifierContext
+): Promise<readonly string[] | null> {
+  if (channel === 'heartbeat') {
+    const ping = await openMonitor(context)
+    return ping === null ? null : await ping(context.signal).then(() => [])
+  }
   const { name: cluster } = context.cluster
   const text = `${cluster}: this is a test of the notices of hivemind`
-  const results = (await Promise.all(CHANNELS.map(async channel => {
+  const sender = await openChannel(channel, context)
+  return sender === null ? null : await sender.send({ id: randomUUID(), cluster, subject: text, text, notices: [] })
+}
+
+async function sendTest (context: NotifierContext): Promise<object[]> {
+  const results = (await Promise.all([...CHANNELS, 'heartbeat' as const].map(async channel => {
     try {
-      const send = await openChannel(channel, context)
-      if (send === null) return []
-      const refused = await send({ id: randomUUID(), cluster, subject: text, text, notices: [] })
+      const refused = await tryChannel(channel, context)
+      if (refused === null) return []
       return [{ channel, result: refused.length === 0 ? 'sent' : `sent, but not to ${refused.join(', ')}` }]
     } catch (error) { return [{ channel, result: (error as Error).message }] }
   }))).flat()

@@ -19,3 +19,5 @@ export type Channel = typeof CHANNELS[number]
 
 /** The secret with the URL of each channel. */
 export const SECRETS: Readonly<Record<Channel, string>> = { webhook: 'hivemind-webhook', mail: 'hivemind-smtp' }
+/** The secret with the URL of a monitor outside the cluster. */
+export const HEARTBEAT_SECRET = 'hivemind-heartbeat'

@@ -5,9 +5,12 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Context, Problem } from '@hivemind/role'
 import { backoffMs } from '@hivemind/system'
-import { openChannel, type Send } from './channels.ts'
+import { openChannel, type Sender } from './channels.ts'
 import { CHANNELS, type Channel, type Config } from './config.ts'
-import { type ClusterHealth, Delay, digestOf, incidentsOf, keyOf, messageOf, type Notice, unsent } from './notices.ts'
+import { Heartbeat } from './heartbeat.ts'
+import {
+  type ClusterHealth, Delay, digestOf, incidentsOf, keyOf, type Message, messageOf, type Notice, unsent
+} from './notices.ts'
 import { channelProblems } from './problems.ts'
 import { NOTICE, type NotifierView, type Sent } from './view.ts'
 
@@ -15,23 +18,45 @@ export type NotifierContext = Context<Config, NotifierView>
 
 const RETRY_MS = 5_000
 const RETRY_MS_MAX = 60_000
+/** A channel that has sent nothing for so long is checked. */
+const IDLE_MS = 3_600_000
+/** After all channels have failed for so long, only the monitor of the heartbeat can still tell somebody. */
+const CUT_OFF_MS = 600_000
+
+interface Failure {
+  readonly cause: string
+  readonly tries: number
+  readonly sinceMs: number
+  readonly retryAtMs: number
+}
 
 /** The state of one channel: what it has sent, and whether it works. */
 class Outbox {
   readonly sent: Map<string, Sent>
   readonly delay = new Delay()
   /** Null if the channel is not set up; undefined while that is unknown. */
-  send: Send | null | undefined
+  sender: Sender | null | undefined
   mustReadSecret = true
   /** Recipients that did not get the last message, while others did. */
   refused: readonly string[] = []
-  failure: { readonly cause: string, readonly tries: number, readonly retryAtMs: number } | null = null
+  failure: Failure | null = null
+  #checkAtMs: number | undefined
 
   constructor (sent: readonly Sent[]) { this.sent = new Map(sent.map(one => [keyOf(one), one])) }
+
+  /** Send a message. Without one, check the channel if it has been idle for long. */
+  async use (sender: Sender, message: Message | null, nowMs: number): Promise<void> {
+    this.#checkAtMs ??= nowMs + IDLE_MS
+    if (message === null && nowMs < this.#checkAtMs) return
+    if (message === null) await sender.check()
+    else this.refused = await sender.send(message)
+    this.#checkAtMs = nowMs + IDLE_MS
+  }
 }
 
 export class NotifierHolder {
   readonly #now: () => number
+  readonly #heartbeat = new Heartbeat()
   #held: { readonly fence: number, readonly outboxes: ReadonlyMap<Channel, Outbox> } | null = null
 
   /** @param now - a monotonic clock */
@@ -40,6 +65,7 @@ export class NotifierHolder {
   /** A secret may have changed. Read the secrets again, and retry a failed channel at once. */
   reconcile ({ degraded }: NotifierContext): void {
     if (degraded) return // No secret can have changed, and there may be no voter to read them from.
+    this.#heartbeat.rereadSecret()
     for (const outbox of this.#held?.outboxes.values() ?? []) {
       outbox.mustReadSecret = true
       outbox.failure &&= { ...outbox.failure, retryAtMs: 0 }
@@ -54,6 +80,13 @@ export class NotifierHolder {
     await Promise.all([...outboxes].map(async ([channel, outbox]) =>
       await this.#deliver(channel, outbox, health, context)))
     if (!degraded) await record([...outboxes.values()].flatMap(({ sent }) => [...sent.values()]), context)
+  }
+
+  async beat (context: NotifierContext): Promise<void> {
+    const nowMs = this.#now()
+    const used = [...this.#held?.outboxes.values() ?? []].filter(({ sender }) => sender !== null)
+    const isCutOff = used.length > 0 && used.every(({ failure }) => nowMs - (failure?.sinceMs ?? nowMs) >= CUT_OFF_MS)
+    if (!isCutOff) await this.#heartbeat.run(context, nowMs)
   }
 
   /** A new holder first reads what the previous holder has recorded. */
@@ -76,27 +109,28 @@ export class NotifierHolder {
     const due = incidentsOf(lasting, changes, health.problems ?? [])
     if (this.#now() < (outbox.failure?.retryAtMs ?? 0)) return
     try {
-      if (outbox.mustReadSecret || outbox.send === undefined) {
-        [outbox.mustReadSecret, outbox.send] = [false, undefined]
-        outbox.send = await openChannel(channel, context)
+      if (outbox.mustReadSecret || outbox.sender === undefined) {
+        [outbox.mustReadSecret, outbox.sender] = [false, undefined]
+        outbox.sender = await openChannel(channel, context)
       }
-      const { send } = outbox
+      const { sender } = outbox
       // The end of a problem with the severity `info` is not worth a message.
       const told = due.filter(([{ state, problem }]) => state === 'began' || problem.severity !== 'info')
-      if (send === null) outbox.sent.clear()
-      else if (told.length > 0) outbox.refused = await send(messageOf(cluster, told))
-      if (send !== null) for (const notice of due.flat()) remember(channel, outbox, notice)
+      if (sender === null) outbox.sent.clear()
+      else await outbox.use(sender, told.length > 0 ? messageOf(cluster, told) : null, this.#now())
+      if (sender !== null) for (const notice of due.flat()) remember(channel, outbox, notice)
       outbox.failure = null
     } catch (error) {
       signal.throwIfAborted()
       const tries = (outbox.failure?.tries ?? 0) + 1
       const retryAtMs = this.#now() + backoffMs(tries, RETRY_MS, RETRY_MS_MAX)
-      outbox.failure = { cause: (error as Error).message, tries, retryAtMs }
+      const sinceMs = outbox.failure?.sinceMs ?? this.#now()
+      outbox.failure = { cause: (error as Error).message, tries, sinceMs, retryAtMs }
     }
   }
 
   problems (): readonly Problem[] {
-    return channelProblems([...this.#held?.outboxes ?? []])
+    return [...channelProblems([...this.#held?.outboxes ?? []]), ...this.#heartbeat.problems()]
   }
 }
 

@@ -5,7 +5,7 @@
 import { logSchemas } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { asks, commands } from './commands.ts'
-import { config, SECRETS } from './config.ts'
+import { config, HEARTBEAT_SECRET, SECRETS } from './config.ts'
 import { NotifierHolder } from './holder.ts'
 import { NOTICE, selectView } from './view.ts'
 
@@ -20,12 +20,15 @@ export const notifierRole = (holder: NotifierHolder) => defineRole({
   watches: { members: true, resources: [NOTICE.name] },
   proposes: { resources: [NOTICE.name] },
   protects: { privileged: [NOTICE.name] }, // It reads the URLs, and could hide that something is wrong.
-  secrets: Object.values(SECRETS),
+  secrets: [...Object.values(SECRETS), HEARTBEAT_SECRET],
   kinds: logSchemas(NOTICE),
   config,
   select: selectView,
   reconcile: (_view, context) => holder.reconcile(context),
-  every: { notices: { ms: 5_000, run: async context => await holder.run(context) } },
+  every: {
+    notices: { ms: 5_000, run: async context => await holder.run(context) },
+    heartbeat: { ms: 5_000, run: async context => await holder.beat(context) }
+  },
   problems: () => holder.problems(),
   asks,
   commands

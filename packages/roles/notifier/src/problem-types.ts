@@ -1,6 +1,6 @@
 /** The types of problems that the role reports. Pure. */
 import { defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
-import { type Channel, SECRETS } from './config.ts'
+import { type Channel, HEARTBEAT_SECRET, SECRETS } from './config.ts'
 
 export const problemTypes = {
   'no-channel': defineProblem({
@@ -19,6 +19,14 @@ export const problemTypes = {
     cause: ({ channel, why }: { channel: Channel, why: string }) => `notices cannot be sent by ${channel}: ${why}`,
     remedy: ({ channel }) =>
       [step(`Correct the secret ${SECRETS[channel]} or the settings, and try it: `, hivemind`notice test`)]
+  }),
+
+  'heartbeat-fails': defineProblem({
+    about: ['channel'], severity: 'warning', afterMs: 30_000,
+    meaning: 'The monitor does not accept the [heartbeat](../how-to/monitoring.md#an-alarm-for-a-dead-cluster).',
+    advice: 'Check the monitor and the secret, then run `notice test`.',
+    cause: (why: string) => `the heartbeat cannot be sent: ${why}`,
+    remedy: () => [step(`Check the monitor and the secret ${HEARTBEAT_SECRET}, and try it: `, hivemind`notice test`)]
   }),
 
   'recipient-refused': defineProblem({

@@ -25,7 +25,9 @@ async function listen (t: Test, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-async function start (t: Test, { config = {}, secrets = {}, resources = [] as never[] } = {}) {
+async function start (
+  t: Test, { config = {}, secrets = {}, resources = [] as never[], stepMs = 5_000, timers = ['every.notices'] } = {}
+) {
   const hook = {
     status: 204,
     authorization: '',
@@ -50,7 +52,8 @@ async function start (t: Test, { config = {}, secrets = {}, resources = [] as ne
   async function during (seconds: number, problems: readonly ClusterProblem[], complete = true): Promise<string[]> {
     node.clusterProblems = { problems, complete }
     const before = hook.bodies.length
-    for (const end = now + seconds * 1_000; now < end; now += 5_000) await node.run('every.notices')
+    for (const end = now + seconds * 1_000; now < end; now += stepMs)
+      for (const timer of timers) await node.run(timer)
     return hook.bodies.slice(before).flatMap(({ notices }) => notices.map(one => `${one['state']} ${one['type']}`))
   }
   return { node, hook, during }
@@ -235,4 +238,71 @@ t.test('a password goes only to a mail server that is trusted, and errors name t
   t.match(await tried(`smtps://ann:pass@127.0.0.1:${secure.port}`, { caFile: key }), /contains no certificate/)
   t.equal(await tried(`smtps://ann:pa%23ss@127.0.0.1:${secure.port}`, { caFile: cert }), 'sent')
   t.equal(await tried(`smtp://ann:pass@127.0.0.1:${plain.port}?requireTLS=false`), 'sent')
+})
+
+t.test('an idle channel is checked each hour, without a message', async t => {
+  const { mails, commands, port } = await mailServer(t)
+  let requests = 0
+  const server = createHttpServer(() => requests++)
+  const secrets = {
+    'hivemind-smtp': `smtp://ann:pass@127.0.0.1:${port}?requireTLS=false`,
+    'hivemind-webhook': `http://127.0.0.1:${await listen(t, server)}/key`
+  }
+  const { node, during } = await start(t, { config: { mail: mailTo('ops') }, secrets, stepMs: 600_000 })
+  await during(3_700, [])
+  t.equal(commands.filter(line => line.startsWith('AUTH')).length, 1)
+  t.same([mails, requests, await node.problems()], [[], 0, []])
+  server.close()
+  await during(3_600, [])
+  t.match(await node.problems(), { length: 1, 0: { type: 'not-sent', cause: /webhook: .*ECONNREFUSED/ } })
+})
+
+async function startWithMonitor (t: Test) {
+  const monitor = { status: 200, body: 'OK', calls: [] as string[] }
+  const port = await listen(t, createHttpServer(({ method, url }, response) => {
+    monitor.calls.push(`${method} ${url}`)
+    response.writeHead(monitor.status, { connection: 'close' }).end(monitor.body)
+  }))
+  const started = await start(t, { timers: ['every.notices', 'every.heartbeat'] })
+  await started.during(5, [])
+  await started.node.setSecret('hivemind-heartbeat', `http://127.0.0.1:${port}/KEY?status=up\n`).settled()
+  async function callsIn (seconds: number, problems: readonly ClusterProblem[] = []): Promise<string[]> {
+    await started.during(seconds, problems)
+    return monitor.calls.splice(0)
+  }
+  return { ...started, monitor, callsIn }
+}
+
+t.test('the monitor is called every 45 seconds while the cluster has a quorum', async t => {
+  const { node, callsIn } = await startWithMonitor(t)
+  t.same(await callsIn(5), ['GET /KEY?status=up'])
+  t.equal((await callsIn(180, [ROUTE])).length, 4)
+  await node.degrade(true)
+  t.same(await callsIn(180), [])
+  await node.degrade(false)
+  t.equal((await callsIn(5)).length, 1)
+  await node.setSecret('hivemind-heartbeat', null).settled()
+  t.same(await callsIn(180), [])
+})
+
+t.test('a heartbeat that the monitor does not accept is a problem', async t => {
+  const { node, monitor, during } = await startWithMonitor(t)
+  async function causesAfter (status: number, body: string): Promise<readonly string[]> {
+    Object.assign(monitor, { status, body })
+    await during(60, [])
+    return (await node.problems()).map(({ cause }) => cause.replace('the heartbeat cannot be sent: ', ''))
+  }
+  t.same(await causesAfter(200, 'OK (not found)'), ['the monitor does not know this URL'])
+  t.same(await causesAfter(404, '{"ok":false}'), ['the monitor answered 404'])
+  await t.rejects(node.ask('notice-test'), { message: 'webhook: sent; heartbeat: the monitor answered 404' })
+  t.same(await causesAfter(204, ''), [])
+})
+
+t.test('the heartbeat stops when no channel has accepted notices for ten minutes', async t => {
+  const { hook, callsIn } = await startWithMonitor(t)
+  hook.status = 403
+  t.equal((await callsIn(660, [ROUTE])).length, 15)
+  t.same(await callsIn(120, [ROUTE]), [])
+  hook.status = 204
+  t.not((await callsIn(65, [ROUTE])).length, 0)
 })

@@ -1,5 +1,8 @@
-/** Sends a notice to a web hook or by mail. Their URLs contain keys and passwords, so no error quotes them. */
-import { namingProxy, proxyFor, requestOutside } from './outside/index.ts'
+/** Calls web hooks, mail servers and monitors. Their URLs contain keys and passwords, so no error quotes them. */
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import type { Transporter } from 'nodemailer'
+import { namingProxy, type OutsideRequest, proxyFor, requestOutside } from './outside/index.ts'
 
 export interface Mail {
   readonly from: string
@@ -21,24 +24,65 @@ function parseUrl (text: string, protocols: readonly string[], what: string): UR
   throw new Error(`the URL of ${what} is invalid; ${expected}`)
 }
 
+const WEB = ['https:', 'http:']
+const WEB_HOOK = 'the web hook'
+
+function noAnswer (what: string, proxy: string | undefined, error: Error): Error {
+  const cause = error instanceof DOMException ? error.name : causeOf(error)
+  return new Error(`${what} did not answer: ${namingProxy(proxy, cause)}`)
+}
+
 /** A user and a password in the URL are sent as basic authentication. @throws when it is not accepted */
-export async function postJson (webHook: string, body: object, signal: AbortSignal): Promise<void> {
-  const url = parseUrl(webHook, ['https:', 'http:'], 'the web hook')
+async function call (
+  address: string, what: string, request: OutsideRequest, signal: AbortSignal
+): Promise<IncomingMessage> {
+  const url = parseUrl(address, WEB, what)
   const { unescape: decode } = await import('node:querystring')
   const credentials =
     url.username === '' ? '' : Buffer.from(decode(`${url.username}:${url.password}`)).toString('base64')
   url.username = url.password = ''
   const proxy = proxyFor(url)
   const response = await requestOutside(url, {
-    method: 'POST', body: JSON.stringify(body),
-    headers: { 'content-type': 'application/json', ...credentials !== '' && { authorization: `Basic ${credentials}` } },
+    ...request, headers: { ...request.headers, ...credentials !== '' && { authorization: `Basic ${credentials}` } },
     signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
-  }).catch((error: Error) => {
-    const cause = error instanceof DOMException ? error.name : causeOf(error)
-    throw new Error(`the web hook did not answer: ${namingProxy(proxy, cause)}`)
-  })
-  const { statusCode = 0 } = response.destroy()
-  if (statusCode < 200 || statusCode > 299) throw new Error(namingProxy(proxy, `the web hook answered ${statusCode}`))
+  }).catch((error: Error) => { throw noAnswer(what, proxy, error) })
+  const { statusCode = 0 } = response
+  if (statusCode >= 200 && statusCode <= 299) return response
+  response.destroy()
+  throw new Error(namingProxy(proxy, `${what} answered ${statusCode}`))
+}
+
+/** @throws when it is not accepted */
+export async function postJson (webHook: string, body: object, signal: AbortSignal): Promise<void> {
+  const request = { method: 'POST', body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }
+  const response = await call(webHook, WEB_HOOK, request, signal)
+  response.destroy()
+}
+
+/** Send a heartbeat. Older releases of Uptime Kuma accept only GET. @throws when it is not accepted */
+export async function pingMonitor (monitor: string, signal: AbortSignal): Promise<void> {
+  const response = await call(monitor, 'the monitor', {}, signal)
+  const [start = ''] = await response.take(1).toArray().finally(() => response.destroy())
+  // Healthchecks answers with 200 for a check that does not exist.
+  if (String(start).startsWith('OK (not found)')) throw new Error('the monitor does not know this URL')
+}
+
+/** Connect to a web hook, or to the proxy before it. Any request could raise an alarm there, so none is sent. */
+export async function checkWebHook (webHook: string): Promise<void> {
+  const url = parseUrl(webHook, WEB, WEB_HOOK)
+  const proxy = proxyFor(url)
+  const { protocol, hostname, port } = new URL(proxy ?? url)
+  const [net, tls] = [process.getBuiltinModule('node:net'), process.getBuiltinModule('node:tls')]
+  const isSecure = protocol === 'https:'
+  const host = hostname.replace(/^\[|\]$/g, '')
+  const to = { host, port: Number(port) || (isSecure ? 443 : 80), timeout: TIMEOUT_MS }
+  const socket = isSecure ? tls.connect({ ...to, servername: net.isIP(host) === 0 ? host : '' }) : net.connect(to)
+  socket.once('timeout', () => socket.destroy(new Error('timeout')))
+  try {
+    await once(socket, isSecure ? 'secureConnect' : 'connect')
+  } catch (error) {
+    throw noAnswer(WEB_HOOK, proxy, error instanceof AggregateError ? error.errors[0] : error)
+  } finally { socket.destroy() }
 }
 
 /**
@@ -49,6 +93,22 @@ export async function postJson (webHook: string, body: object, signal: AbortSign
 export async function sendMail (
   server: string, { from, to, subject, text, id }: Mail, guardsPassword = false
 ): Promise<readonly string[]> {
+  return await withMailServer(server, guardsPassword, async transport => {
+    const { rejectedErrors = [] } = await transport.sendMail({
+      from, to: [...to], subject: subject.slice(0, 200), text: `${text}\n`, messageId: `<${id}@hivemind.invalid>`
+    }) as { readonly rejectedErrors?: ReadonlyArray<{ readonly recipient?: string, readonly response?: string }> }
+    return rejectedErrors.map(({ recipient, response }) => `${recipient} (${response})`)
+  })
+}
+
+/** Log in to a mail server, and send nothing. */
+export async function checkMailServer (server: string): Promise<void> {
+  await withMailServer(server, true, async transport => await transport.verify())
+}
+
+async function withMailServer<Result> (
+  server: string, guardsPassword: boolean, use: (transport: Transporter) => Promise<Result>
+): Promise<Result> {
   const url = parseUrl(server, ['smtps:', 'smtp:'], 'the mail server')
   const proxy = proxyFor(url)
   const { createTransport } = await import('nodemailer')
@@ -57,10 +117,7 @@ export async function sendMail (
     connectionTimeout: TIMEOUT_MS, greetingTimeout: TIMEOUT_MS, socketTimeout: TIMEOUT_MS
   })
   try {
-    const { rejectedErrors = [] } = await transport.sendMail({
-      from, to: [...to], subject: subject.slice(0, 200), text: `${text}\n`, messageId: `<${id}@hivemind.invalid>`
-    }) as { readonly rejectedErrors?: ReadonlyArray<{ readonly recipient?: string, readonly response?: string }> }
-    return rejectedErrors.map(({ recipient, response }) => `${recipient} (${response})`)
+    return await use(transport)
   } catch (error) {
     throw new Error(namingProxy(proxy, causeOf(error as Error)))
   } finally { transport.close() }
