@@ -71,6 +71,9 @@ export type Config = z.output<typeof config>
 /** Any address may be reached from the internet, if only through NAT, so a new role admits only local clients. */
 export const initialConfig = ({ clients }: Config): Partial<Config> => clients === undefined ? { clients: [LOCAL] } : {}
 
+/** A zone's name in lower case, and without a final dot. */
+export const plainName = (zone: string): string => zone.toLowerCase().replace(/\.$/, '')
+
 /** Address on which a node listens; null when the settings have none for it. */
 export function listenAddressOf ({ listen }: Config, node: string): HostPort | null {
   const text = typeof listen === 'string' ? listen : listen[node] ?? listen['*']

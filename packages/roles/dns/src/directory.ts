@@ -13,7 +13,7 @@ import { ChallengeRecords } from './challenges/records.ts'
 import { LOGGED_GUESTS } from './compat.ts'
 import type { Config } from './config.ts'
 import type { HostVersion } from './queries/status-records.ts'
-import { type Host, SERVERS, serverOf, staticRecordOf } from './view.ts'
+import { type Host, SERVERS, serialsOf, serverOf, staticRecordOf } from './view.ts'
 import { keyOf, type Name, type NameKey, nameText, parseName } from './wire/name.ts'
 import { ZoneBuilder, type ZoneChange } from './zone/builder.ts'
 import { GUEST_RESOURCES, LoggedGuests } from './zone/guests.ts'
@@ -38,7 +38,7 @@ export class Directory implements StateTracker<View> {
   readonly #builder: ZoneBuilder
   readonly #members = new Map<string, MemberRow>()
   readonly #services = new Map<string, ReturnType<typeof publishedServices> & Pick<Host, 'seq'>>()
-  readonly #servers = new Map<string, Pick<Host, 'server'> & Pick<FeedRow, 'at'>>()
+  readonly #servers = new Map<string, Pick<Host, 'server'> & Pick<FeedRow, 'at'> & { serials: readonly number[] }>()
   readonly #guests = new Map<string, readonly NamedGuest[]>()
   readonly #logged = new LoggedGuests()
   readonly #hosts = new Map<string, Host>()
@@ -155,7 +155,7 @@ export class Directory implements StateTracker<View> {
     for (const row of put) {
       const { topic, origin, boot, seq, at } = row
       if (topic === SERVICES) this.#services.set(origin, { ...publishedServices(row), seq: { boot, seq, at } })
-      else if (topic === SERVERS) this.#servers.set(origin, { server: serverOf(row), at })
+      else if (topic === SERVERS) this.#servers.set(origin, { server: serverOf(row), serials: serialsOf(row), at })
       else if (topic === GUEST_NETWORKS.name)
         this.#guests.set(origin, GUEST_NETWORKS.schema.safeParse(row.facts).data?.guests ?? [])
       this.#changedHosts.add(origin)
@@ -245,5 +245,12 @@ export class Directory implements StateTracker<View> {
       return server !== null && host?.reachable === true ? [host.name] : []
     })
     return names.sort()[0] ?? this.#self.name
+  }
+
+  /** The serials that the other reachable name servers have published. */
+  get otherSerials (): ReadonlyArray<readonly number[]> {
+    return [...this.#servers]
+      .filter(([id, { server }]) => id !== this.#self.id && server !== null && this.#hosts.get(id)?.reachable === true)
+      .map(([, { serials }]) => serials)
   }
 }

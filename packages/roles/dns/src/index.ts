@@ -11,6 +11,7 @@ import { config, initialConfig, portsOf } from './config.ts'
 import { checkConfig } from './config-check.ts'
 import { Directory } from './directory.ts'
 import { ServerHolder } from './holder.ts'
+import { SECONDARIES_MS } from './monitoring/secondaries.ts'
 import { SERVERS } from './view.ts'
 import { GUEST_RESOURCES } from './zone/guests.ts'
 import { lossesOf } from './zone/losses.ts'
@@ -55,7 +56,10 @@ export const role = defineRole({
   losses: (change, _view, config) => lossesOf(change, config),
   reconcile: async ({ directory }, context) => await holder.reconcile(directory, context),
   ready: () => holder.isReady,
-  every: { probe: { ms: SelfCheck.EVERY_MS, run: async context => await holder.probe(context) } },
+  every: {
+    probe: { ms: SelfCheck.EVERY_MS, run: async context => await holder.probe(context) },
+    secondaries: { ms: SECONDARIES_MS, run: async () => await holder.checkSecondaries() }
+  },
   problems: () => holder.problems(),
   metrics: () => holder.metrics(),
   asks: asksOf(holder),

@@ -11,11 +11,12 @@ import { type Context, steadyNow } from '@hivemind/role'
 import { replaceFileSync } from '@hivemind/system'
 import { nodeAddressTest, rangesOf } from './addresses.ts'
 import { ChallengeReports } from './challenges/reports.ts'
-import type { Config } from './config.ts'
+import { type Config, plainName } from './config.ts'
 import { checkDriver, type Keys, readKeys, requireListenAddress } from './config-check.ts'
 import type { Directory } from './directory.ts'
 import { DynamicUpdateClient, type DynamicUpdateOptions, type DynamicUpdateStatus } from './dynamic-update/client.ts'
 import { Loading } from './loading.ts'
+import { Secondaries } from './monitoring/secondaries.ts'
 import { type Counters, sumCounters } from './queries/counters.ts'
 import { Responder } from './queries/responder.ts'
 import { type StatusChange, StatusTable, statusRecord } from './queries/status-records.ts'
@@ -35,6 +36,7 @@ export class NameServer {
   readonly directory: Directory
   readonly status = new StatusTable()
   readonly main: Name
+  readonly secondaries: Secondaries
   readonly #context: RoleContext
   /** Null once the server knows the services. */
   #loading: Loading | null
@@ -47,6 +49,8 @@ export class NameServer {
   readonly #serials: Map<string, number>
   #listener: Listener | null = null
   #failures = 0
+  /** They are renewed only at a check of the secondaries, so that a busy zone does not flood the feed. */
+  #publishedSerials: number[] = []
 
   private constructor (
     config: Config, directory: Directory, context: RoleContext, keys: Keys, serials: Map<string, number>
@@ -71,6 +75,7 @@ export class NameServer {
     }, new Map([...directory.zones].map(([key, { zone }]) => [key, zone])), directory.zones)
     const log: DynamicUpdateOptions['log'] = (message, fields) => context.log('warn', message, fields)
     this.#notifySender = new NotifySender({ targets, key, log })
+    this.secondaries = new Secondaries(targets)
     this.#challengeReports = new ChallengeReports(config, directory.challenges, () => this.#publish())
     const { driver } = config
     if (driver.kind === 'update' && updateKey !== null) {
@@ -121,11 +126,23 @@ export class NameServer {
     if (this.#listener === null) return
     const { config } = this
     const { host } = requireListenAddress(config, this.#context.self.name)
-    const zones = [config.zone, ...config.zones].map(zone => zone.toLowerCase().replace(/\.$/, ''))
+    const zones = [config.zone, ...config.zones].map(plainName)
     publishFacts(this.#context, NAME_SERVERS, {
       server: { host, port: this.port }, zones: zones.filter(zone => !zone.endsWith('.arpa')),
-      challenges: this.#challengeReports.all
+      challenges: this.#challengeReports.all,
+      ...this.#publishedSerials.length > 0 && { serials: this.#publishedSerials }
     })
+  }
+
+  async checkSecondaries (): Promise<void> {
+    if (this.config.transfer.notify.length === 0 || this.status.isLoading) return
+    const zones = [...this.directory.zones.keys()].map(key => nameText(key)).sort()
+    const serials = zones.map(zone => this.#serials.get(zone) ?? 0)
+    if (serials.join() !== this.#publishedSerials.join()) {
+      this.#publishedSerials = serials
+      this.#publish()
+    }
+    await this.secondaries.check(zones.map(plainName), [serials, ...this.directory.otherSerials])
   }
 
   get port (): number { return this.#listener?.port ?? 0 }

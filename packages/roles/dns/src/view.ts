@@ -44,3 +44,6 @@ export function staticRecordOf ({ name: resource, definition }: ResourceRow): St
 }
 
 export const serverOf = ({ facts }: FeedRow): Host['server'] => serverFact.safeParse(facts['server']).data ?? null
+
+export const serialsOf = ({ facts }: FeedRow): readonly number[] =>
+  NAME_SERVERS.schema.safeParse(facts).data?.serials ?? []

@@ -1,17 +1,16 @@
 /**
  * Finds out when the CA may check a challenge: it can ask any server of the zone, so those that copy it from us must
  * have the records too. Sends DNS queries to the secondaries in `transfer.notify`, and to the server of `driver`.
- * A secondary that is down or refuses the query is skipped. The order fails if any other of these, or a reachable name
- * server, still lacks the records after two minutes.
+ * A secondary that is down or does not serve the zone is skipped. The order fails if any other of these, or a reachable
+ * name server, still lacks the records after two minutes.
  */
-import { Resolver } from 'node:dns/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ChallengeRecord, ChallengeReport } from '@hivemind/contracts'
-import type { Config } from '../config.ts'
+import { type Config, plainName } from '../config.ts'
+import { resolverAt, serialAt } from '../monitoring/secondaries.ts'
 import type { ChallengeRecords, PlacedChallenge } from './records.ts'
 
 const POLL_MS = 250
-const QUERY = { timeout: 700, tries: 2 }
 /** A fact has at most 8 KiB. The role `certificates` has four orders at a time. */
 const REPORTS_MAX = 12
 const REASON_LENGTH_MAX = 400
@@ -27,13 +26,17 @@ interface ExternalServer {
 
 export class ChallengeReports {
   readonly #servers: readonly ExternalServer[]
+  /** The longest first. */
+  readonly #zones: readonly string[]
   readonly #records: Pick<ChallengeRecords, 'placed'>
   readonly #onChange: () => void
   /** The servers that lack the records of a challenge. */
   readonly #lacking = new WeakMap<PlacedChallenge, readonly ExternalServer[]>()
   #isClosed = false
 
-  constructor ({ transfer, driver }: Config, records: Pick<ChallengeRecords, 'placed'>, onChange: () => void) {
+  constructor (config: Config, records: Pick<ChallengeRecords, 'placed'>, onChange: () => void) {
+    const { transfer, driver, zone, zones } = config
+    this.#zones = [zone, ...zones].map(plainName).sort((one, other) => other.length - one.length)
     this.#servers = [
       ...transfer.notify.map(address => ({ address, isPrimary: false })),
       ...driver.kind === 'update' ? [{ address: driver.server, isPrimary: true }] : []
@@ -71,7 +74,7 @@ export class ChallengeReports {
     while (lacking.length > 0) {
       await delay(POLL_MS, undefined, { ref: false })
       if (this.#isClosed || this.#records.placed.get(id) !== challenge) return
-      const lacks = await Promise.all(lacking.map(async server => await lacksAny(server, challenge.records)))
+      const lacks = await Promise.all(lacking.map(async one => await lacksAny(one, challenge.records, this.#zones)))
       lacking = lacking.filter((_, index) => lacks[index])
       this.#lacking.set(challenge, lacking)
       if (lacks.includes(false) && !this.#isClosed) this.#onChange()
@@ -80,16 +83,16 @@ export class ChallengeReports {
 }
 
 async function lacksAny (
-  { address, isPrimary }: ExternalServer, records: readonly ChallengeRecord[]
+  { address, isPrimary }: ExternalServer, records: readonly ChallengeRecord[], zones: readonly string[]
 ): Promise<boolean> {
-  const resolver = new Resolver(QUERY)
-  resolver.setServers([address])
+  const resolver = resolverAt(address)
   const lacks = await Promise.all(records.map(async ({ name, value }) => {
+    const zone = zones.find(one => `.${name}`.endsWith(`.${one}`)) ?? name
+    if (await serialAt(resolver, zone) === 'not-served') return false
     try {
       return !(await resolver.resolveTxt(name)).some(texts => texts.join('') === value)
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException
-      if (code === 'EREFUSED') return false // It does not serve that zone.
       return isPrimary || (code !== 'ETIMEOUT' && code !== 'ECONNREFUSED')
     }
   }))

@@ -22,6 +22,18 @@ export const problemTypes = {
     remedy: () => [step('Correct or remove them. To list all: ', hivemind`dns check`)]
   }),
 
+  'secondary-stale': defineProblem({
+    about: ['zone'], severity: 'warning',
+    meaning: 'For two minutes, a secondary has kept an old copy of the zone, or has no longer answered.',
+    advice: 'Check that it runs, and that the name server which it copies runs too.',
+    cause: (secondaries: readonly string[]) =>
+      `the copy of the zone at ${secondaries.join(', ')} is out of date, or no longer answers`,
+    remedy: () => [
+      step('Check that the secondary runs, and that the setting "transfer" admits it.'),
+      step('Let it copy from one of the name servers that run: ', hivemind`role show dns`)
+    ]
+  }),
+
   'update-fails': defineProblem({
     about: ['zone'], severity: 'critical',
     meaning: 'Another name server has old records, because updates fail.',

@@ -1,9 +1,10 @@
 /**
- * The problems of the role: a silent port, records that are left out, and updates that another server refuses. Pure.
+ * The problems of the role: a silent port, records that are left out, and other servers that have old records. Pure.
  */
 import type { Problem } from '@hivemind/role'
 import type { DynamicUpdateStatus } from '../dynamic-update/client.ts'
 import { problem } from './problem-types.ts'
+import type { StaleCopy } from './secondaries.ts'
 
 export interface ServerHealth {
   readonly zone: string
@@ -21,3 +22,7 @@ export function serverProblems ({ zone, leftOut: [first, ...others], update }: S
 }
 
 export const notAnsweringProblem = (why: string): Problem => problem('not-answering', 'role/dns', why)
+
+export const secondaryProblems = (stale: readonly StaleCopy[]): readonly Problem[] =>
+  [...Map.groupBy(stale, ({ zone }) => zone)].map(([zone, copies]) =>
+    problem('secondary-stale', `zone/${zone}`, copies.map(({ secondary }) => secondary).sort()))

@@ -117,3 +117,14 @@ t.test('the server that gets dynamic updates is waited for, also while it is dow
   await until(() => reportOf(cluster)?.state === 'served')
   t.same(await texts(port), VALUES)
 })
+
+t.test('a secondary that only delegates the zone is not waited for', { skip }, async t => {
+  const port = await freePort()
+  const file = `${FILE}${NAME}. 60 TXT own\nacme.shop.test. 60 NS ns.other.test.\n`
+  const knot = new Knot({ port, zone: 'shop.test', file, key: SECRET })
+  t.teardown(async () => await knot.stop())
+  await until(async () => (await texts(port)).length > 0)
+  const settings = { zone: 'hive.test', zones: ['acme.shop.test'], transfer: { notify: [`127.0.0.1:${port}`] } }
+  const cluster = await start(t, [certificate('_acme-challenge.acme.shop.test')], settings)
+  await t.resolves(until(() => reportOf(cluster)?.state === 'served'))
+})

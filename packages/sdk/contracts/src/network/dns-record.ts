@@ -31,5 +31,7 @@ export type ChallengeReport = z.output<typeof challengeReport>
 export const NAME_SERVERS = defineTopic('dns', z.object({
   server: z.object({ host: z.string(), port: z.int() }),
   zones: z.array(z.string()).optional(),
-  challenges: z.record(z.string(), challengeReport).optional()
+  challenges: z.record(z.string(), challengeReport).optional(),
+  /** If there are secondaries: the serial of each zone, in the order of their names. */
+  serials: z.array(z.int()).optional()
 }))
