@@ -32,6 +32,9 @@ export function readCertificate (
 /** Whether a certificate was ever issued or imported. It may have expired since. */
 export const wasIssued = ({ fingerprint }: Pick<Certificate, 'fingerprint'>): boolean => fingerprint !== ''
 
+/** The tag has the fingerprint, so that it does not outlast an import by release 0.1.4, which leaves it in place. */
+export const lacksChain = ({ fingerprint, tags }: Certificate): boolean => tags['no-chain'] === fingerprint
+
 /** The names below which a certificate has wildcards. */
 export const wildcardBases = (names: readonly string[]): readonly string[] =>
   names.filter(name => name.startsWith('*.')).map(name => name.slice(2))
@@ -65,6 +68,7 @@ export const isGivenUp = (one: CertificateDefinition): boolean =>
 export function stateOf (certificate: Certificate, agreed: boolean, now: number): string {
   const { source, expiresAt, ordering, failures, problem } = certificate
   const isValid = wasIssued(certificate) && Date.parse(expiresAt) > now
+  if (isValid && lacksChain(certificate)) return 'chain missing'
   if (isValid) return failures > 0 || problem !== '' ? 'valid, renewal fails' : 'valid'
   if (wasIssued(certificate)) return 'expired'
   if (source === 'acme' && !agreed) return 'not ordered'

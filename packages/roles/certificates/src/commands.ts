@@ -18,7 +18,7 @@ import type { Config } from './config.ts'
 import { AGREE } from './monitoring/problem-types.ts'
 import { problemOf } from './monitoring/problems.ts'
 import { readCertificateFile } from './pem.ts'
-import { type CertificatesContext, change, create, remove } from './store.ts'
+import { type CertificatesContext, change, create, remove, timeText } from './store.ts'
 import type { View } from './view.ts'
 
 const certificate = z.string().min(1).max(253).describe('Name of the certificate, or a host that it is for.')
@@ -140,17 +140,18 @@ async function importFile (text: string, context: CertificatesContext): Promise<
   const replaced = before?.names ?? []
   const secret = keySecret(name)
   await context.writeSecret(secret, pem, context.config.readers) // The key must exist before its certificate.
-  const fields = { ...NEW, ...facts, names: hosts, source: 'imported', secret } as const
+  const tags = {
+    'ca': undefined, 'next-ca': undefined, 'no-chain': warning === null ? undefined : facts.fingerprint,
+    // Balancers read the secret again only if the resource changes, and the chain may be all that is new.
+    'imported-at': timeText(Date.now())
+  }
+  const fields = { ...NEW, ...facts, names: hosts, source: 'imported', secret, tags } as const
   const grounds = { reason: 'it was imported' }
   const present = await context.resources.find(CERTIFICATE.name, name)
   const row =
     present === null
       ? await create(hosts, fields, context, grounds)
-      : await change(present, context, {
-          ...fields,
-          challenges: undefined,
-          tags: { ca: undefined, 'next-ca': undefined }
-        }, grounds)
+      : await change(present, context, { ...fields, challenges: undefined }, grounds)
   const removed = replaced.filter(one => !hosts.includes(one)).map(one => `removes the name: ${one}`)
   return { ...describeWritten(row, context), problem: warning ?? '', removed }
 }

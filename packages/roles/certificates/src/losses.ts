@@ -1,6 +1,6 @@
 /** What a change takes away from the visitors of routes. Each line completes "this ...". Pure. */
 import type { ProposedChange } from '@hivemind/role'
-import { type Certificate, readCertificate } from './certificate.ts'
+import { type Certificate, lacksChain, readCertificate } from './certificate.ts'
 import type { Config } from './config.ts'
 import { isStaging } from './transitions.ts'
 import { isFor, type View } from './view.ts'
@@ -19,7 +19,9 @@ export function lossesOf (
   const lost = valid.find(({ id }) => id === change.before?.id)
   if (lost === undefined) return []
   const next = change.after === null ? '' : readCertificate(change.after)
+  const losesChain = typeof next !== 'string' && lacksChain(next) && !lacksChain(lost)
   const left = [...valid.filter(one => one !== lost), ...typeof next !== 'string' && isValid(next) ? [next] : []]
   return hosts.filter(host => isFor(host, lost) && !left.some(one => isFor(host, one)))
     .map(host => `leaves the route of ${host} without a valid certificate`)
+    .concat(losesChain ? [`replaces the certificate ${lost.name} with one whose chain is missing`] : [])
 }

@@ -78,14 +78,17 @@ const nameIn = (subject: string | undefined): string =>
 const titleOf = ({ subject, subjectAltName }: X509Certificate): string =>
   (subjectAltName ?? nameIn(subject)).slice(0, 100)
 
-/** The chain from a certificate up to its CA. The root is left out, because clients have their own. */
+/**
+ * The chain from a certificate up to its CA. The root is left out, because clients have their own. It stays only if it
+ * has signed the certificate itself, which balancers could not otherwise tell from a missing chain.
+ */
 function chainOf (
   leaf: X509Certificate, found: readonly X509Certificate[]
 ): { readonly chain: readonly X509Certificate[], readonly missing: string | null } {
   const chain = [leaf]
   for (;;) {
     const last = chain.at(-1) ?? leaf
-    if (last.checkIssued(last)) return { chain: chain.length === 1 ? chain : chain.slice(0, -1), missing: null }
+    if (last.checkIssued(last)) return { chain: chain.length <= 2 ? chain : chain.slice(0, -1), missing: null }
     const next = found.find(one => !chain.includes(one) && last.checkIssued(one) && last.verify(one.publicKey))
     // A chain usually ends with a certificate that a root has signed.
     if (next === undefined) return { chain, missing: chain.length > 1 ? null : nameIn(last.issuer) }

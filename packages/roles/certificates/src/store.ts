@@ -37,11 +37,12 @@ export async function change (
 
 export async function create (
   names: readonly string[],
-  more: Partial<CertificateDefinition>,
+  { tags = {}, ...more }: Change,
   { resources }: CertificatesContext,
   { name = certificateNameFor(names[0] ?? ''), ...grounds }: WriteOptions & { readonly name?: string } = {}
 ): Promise<ResourceRow> {
-  return await resources.create(CERTIFICATE.name, name, { definition: { ...NEW, names, ...more } }, grounds)
+  const definition = { ...NEW, names, ...more }
+  return await resources.create(CERTIFICATE.name, name, { definition, tags: defined(tags) }, grounds)
 }
 
 export async function remove (

@@ -136,3 +136,17 @@ t.test('a certificate that is not valid yet does not replace a valid one', { ski
   await t.rejects(cluster.ask('certificate-import', { file }), /is not valid before/)
   t.same(cluster.written, [])
 })
+
+t.test('a certificate is not valid until it is imported with its chain', { skip }, async t => {
+  const cwd = t.testdir()
+  const issue = (options: string): string => execFileSync(
+    'openssl', `req -x509 -newkey ed25519 -nodes ${options}`.split(' '), { cwd, encoding: 'utf8', stdio: 'pipe' })
+  issue('-subj /CN=root -keyout ca.key -out ca.crt')
+  const file = issue('-subj /CN=shop -addext subjectAltName=DNS:shop.test -CA ca.crt -CAkey ca.key -keyout -')
+  const cluster = await start()
+  t.has(await cluster.ask('certificate-import', { file }), { state: 'chain missing' })
+  const complete = file + readFileSync(join(cwd, 'ca.crt'), 'utf8')
+  t.has(await cluster.ask('certificate-import', { file: complete }), { state: 'valid' })
+  t.same(await cluster.lossesOfAsk('certificate-import', { file }),
+    ['replaces the certificate shop.test with one whose chain is missing'])
+})

@@ -14,7 +14,7 @@ local shared = ngx.shared.hive_certificates
 
 local CHALLENGES = '/.well-known/acme-challenge/'
 
---- Parsed keys and chains of this worker by id.
+--- Parsed keys and chains of this worker by id. An import can change the chain of an id, so each has its text.
 local parsed, count = {}, 0
 local PARSED_MAX = 2000
 
@@ -90,7 +90,8 @@ end
 
 local function parse(id)
   local pem = shared:get('pem|' .. id)
-  if not pem then return nil end
+  if not pem then return parsed[id] end
+  if parsed[id] and parsed[id].pem == pem then return parsed[id] end
   local chain, problem = ssl.parse_pem_cert(pem)
   local key
   if chain then key, problem = ssl.parse_pem_priv_key(pem) end
@@ -99,7 +100,7 @@ local function parse(id)
     return nil
   end
   if count >= PARSED_MAX then parsed, count = {}, 0 end
-  parsed[id], count = { chain = chain, key = key }, count + 1
+  parsed[id], count = { pem = pem, chain = chain, key = key }, count + 1
   return parsed[id]
 end
 
@@ -107,7 +108,7 @@ end
 function M.choose()
   local name = ssl.server_name()
   local id = name and find('id|', name:lower()) or shared:get('default')
-  local found = id and (parsed[id] or parse(id))
+  local found = id and parse(id)
   if not found then return end
   ssl.clear_certs()
   local set, problem = ssl.set_cert(found.chain)

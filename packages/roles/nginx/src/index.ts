@@ -136,6 +136,7 @@ export const role = defineRole({
       }
     },
     probe: { ms: SelfCheck.EVERY_MS, run: async context => await proxy.checkProgram(context) },
+    handshakes: { ms: 5_000, run: async () => await proxy.checkCertificates() },
     servers: { ms: 30_000, run: async context => await proxy.refreshServers(context) },
     waits: { ms: 2_000, run: async context => await proxy.reportWaits(context) },
     // Twice in each slot of ten seconds, so that a late timer skips none.

@@ -53,6 +53,7 @@ import { routesWithBodies } from './nginx/location.ts'
 import {
   notAnsweringProblem, notListeningProblem, offerProblems, outdatedProblem, type ProxyStatus, proxyProblems
 } from './problems.ts'
+import { Handshakes } from './program/handshakes.ts'
 import { probePorts } from './program/port-probes.ts'
 import { Upkeep } from './program/upkeep.ts'
 import { instancesOf, withGroups } from './routes/groups.ts'
@@ -85,6 +86,7 @@ export class WebProxy {
   readonly #kept = new KeptInstances()
   readonly #waits = new WaitReporter()
   readonly #https = new Https()
+  readonly #handshakes = new Handshakes()
   /** Whether instances may get traffic, and how long they take. */
   readonly tests = new InstanceTests()
   readonly purges = new CachePurge(async context => await this.send(context))
@@ -181,6 +183,13 @@ export class WebProxy {
     await this.#offer(context)
   }
 
+  /** Renew the evidence for certificates. During an outage every handshake would only repeat it. */
+  async checkCertificates (): Promise<void> {
+    if (this.#settings?.tls?.listen.length && this.#outage === '')
+      await this.#handshakes.check(this.#https.expected, this.#settings)
+    else this.#handshakes.forget()
+  }
+
   async #load (view: View, context: ProxyContext, prepared: Settings): Promise<void> {
     const pools = this.#servedPools(view)
     const { settings, https, inTheWay } =
@@ -264,7 +273,7 @@ export class WebProxy {
     if (this.#check.failure === '') await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
     const status = this.status(view)
     return [
-      ...proxyProblems(status), ...await this.#programProblems(view),
+      ...proxyProblems(status), ...await this.#programProblems(view), ...this.#handshakes.problems,
       ...offerProblems(view.refusedOffers, hasLegacyManifest(view.targetRule)),
       ...clusterProblems(status.routes, this.clusters.problem)
     ]

@@ -14,7 +14,7 @@ const STATES: Readonly<Record<Exclude<Tone, 'idle'>, readonly string[]>> = {
   ],
   warning: [
     'suspect', 'draining', 'rolling-back', 'incomplete', 'restarting', 'unknown', 'paused', 'warning', 'suspended',
-    'valid, renewal fails', 'needs DNS', 'not ordered', 'doubtful', 'missed'
+    'valid, renewal fails', 'chain missing', 'needs DNS', 'not ordered', 'doubtful', 'missed'
   ],
   bad: [
     'unreachable', 'failed', 'failing', 'lost', 'unhealthy', 'invalid', 'expired', 'critical', 'different', 'refused',

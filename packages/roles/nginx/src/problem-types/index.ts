@@ -198,6 +198,25 @@ export const problemTypes = {
     remedy: () => [step('Check the setting "httpsPort", and the certificates: ', hivemind`certificate list`)]
   }),
 
+  'handshake-fails': defineProblem({
+    about: ['certificate'], severity: 'critical',
+    meaning: 'A balancer does not show the certificate in a TLS handshake.',
+    advice: 'Read the output of nginx. Replace a certificate that it refuses, as it does if the key is too weak.',
+    cause: ({ host, why }: { host: string, why: string }) => `a TLS handshake for ${host} fails: ${why}`,
+    remedy: () => [step('Replace the certificate if nginx refuses it, as it does for a weak key.'), NGINX_OUTPUT]
+  }),
+
+  'certificate-rejected': defineProblem({
+    about: ['certificate'], severity: 'warning', impact: 'aside',
+    meaning: 'An imported certificate has no chain or an expired one, or is not meant for servers.',
+    advice: 'Import it together with the certificates of its CA.',
+    cause: ({ name, why }: { name: string, why: string }) => `clients may reject the certificate ${name}: ${why}`,
+    remedy: () => [
+      step('Import a server certificate together with those of its CA, as in fullchain.pem: ',
+        hivemind`certificate import FILE`)
+    ]
+  }),
+
   'address-removed': defineProblem({
     about: ['role'], severity: 'critical',
     meaning: 'The setting `address` names a floating address that was removed.',

@@ -3,7 +3,7 @@
  * their own in `nginx.conf`, so they are in no log and no statistics. The ports of TCP and UDP routes are not probed,
  * because the probe would reach an application.
  */
-import { firstAnswer, localAddressFor } from '@hivemind/system'
+import { type Endpoint, firstAnswer, localAddressFor } from '@hivemind/system'
 import { askGeneration } from '../control/client.ts'
 import { PROBE, type Settings } from '../nginx/config-text.ts'
 
@@ -17,6 +17,12 @@ const SETTINGS_FRAME = 4
 /** The preface of a connection, which a server answers with its settings (RFC 9113 3.4). */
 const HTTP2: Exchange = { request: 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', isRight: answer => answer[3] === SETTINGS_FRAME }
 
+/** Where this node reaches one of the listeners of nginx. */
+export function localEndpoint (listen: string): Endpoint {
+  const [, address = '', digits] = /^\[?(.*?)\]?:(\d+)$/.exec(listen) ?? []
+  return { host: localAddressFor(address), port: Number(digits) }
+}
+
 /**
  * @param settings - those that nginx has loaded
  * @param floating - addresses that this node need not have
@@ -29,8 +35,7 @@ export async function probePorts (
   const probe = async (endpoints: readonly string[], { request, isRight }: Exchange): Promise<string> => {
     const [endpoint, ...others] = endpoints
     if (endpoint === undefined) return ''
-    const [, address = '', digits] = /^\[?(.*?)\]?:(\d+)$/.exec(endpoint) ?? []
-    const [host, port] = [localAddressFor(address), Number(digits)]
+    const { host, port } = localEndpoint(endpoint)
     try {
       const header = proxyProtocol ? 'PROXY UNKNOWN\r\n' : ''
       const answer = await firstAnswer({ host, port, localAddress: host }, header + request)

@@ -11,8 +11,9 @@ import { type Config, httpsPortOf } from '../config.ts'
 import { askNginx } from '../control/client.ts'
 import { FILES } from '../files.ts'
 import type { TlsSettings } from '../nginx/config-text.ts'
+import { type Expected, expectedOf } from '../program/handshakes.ts'
 import {
-  type Certificate, chooseCertificates, fingerprintFor, type KeyPair, nextChoiceTime
+  type Certificate, chooseCertificates, fingerprintFor, isCurrent, type KeyPair, nextChoiceTime
 } from '../selection/certificates.ts'
 import type { ProxyContext } from '../view.ts'
 
@@ -33,6 +34,8 @@ export class Https {
 
   /** The log index up to which nginx has the certificates. It is published for the role `certificates`. */
   get facts (): { readonly index: number } { return { index: this.#index } }
+
+  get expected (): readonly Expected[] { return this.#sender.expected }
 
   /** Send the certificates again next time. That is needed after a restart of nginx. */
   forget (): void { this.#sender.forget() }
@@ -97,6 +100,8 @@ export class CertificateSender {
   #sent = ''
   /** Why nginx has not got all certificates; empty when it has. */
   problem = ''
+  /** What clients should get. */
+  expected: readonly Expected[] = []
 
   /** Make the next `send` repeat everything. */
   forget (): void { this.#sent = '' }
@@ -116,7 +121,12 @@ export class CertificateSender {
     if (defaultCertificate !== undefined && fallback === undefined)
       this.problem ||= `there is no certificate for ${defaultCertificate}, which the setting "defaultCertificate" names`
     const text = JSON.stringify({ ...named, default: fallback, keys: [...this.#keys] })
-    if (text === this.#sent) return true
+    const isStored = text === this.#sent || await this.#store(text)
+    this.expected = isStored ? expectedOf(certificates, named, now) : []
+    return isStored
+  }
+
+  async #store (text: string): Promise<boolean> {
     replaceFileSync(FILES.certificates, text)
     try {
       const { status, text: answer } = await askNginx('PUT', '/certificates', text)
@@ -135,13 +145,13 @@ export class CertificateSender {
   async #readKeys (certificates: readonly Certificate[], secret: ProxyContext['secret']): Promise<void> {
     const used = certificates.filter(one => one.secret !== '')
     for (const name of this.#keys.keys()) if (!used.some(one => one.secret === name)) this.#keys.delete(name)
-    const changed = used.filter(one => this.#keys.get(one.secret)?.fingerprint !== one.fingerprint)
+    const changed = used.filter(one => !isCurrent(this.#keys.get(one.secret), one))
     this.problem = ''
     for (let index = 0; index < changed.length; index += READS_MAX) {
-      await Promise.all(changed.slice(index, index + READS_MAX).map(async ({ name, secret: key }) => {
+      await Promise.all(changed.slice(index, index + READS_MAX).map(async ({ name, version, secret: key }) => {
         try {
           const pem = await secret(key)
-          this.#keys.set(key, { fingerprint: fingerprintOf(pem), pem })
+          this.#keys.set(key, { fingerprint: fingerprintOf(pem), pem, version })
         } catch (error) { this.problem = `the key of certificate ${name} cannot be read: ${(error as Error).message}` }
       }))
     }

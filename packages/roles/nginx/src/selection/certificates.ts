@@ -8,6 +8,8 @@ const SERVED =
 export interface Certificate extends Readonly<Omit<DefinitionOf<typeof SERVED>, 'source'>> {
   readonly name: string
   readonly imported: boolean
+  /** Of its resource. */
+  readonly version?: number
 }
 
 export interface Certificates {
@@ -17,8 +19,8 @@ export interface Certificates {
 }
 
 export function selectCertificates (resources: readonly ResourceRow[]): Certificates {
-  const certificates = readRows(SERVED, resources).map(({ row: { name }, definition: { source, ...fields } }) =>
-    ({ name, ...fields, imported: source === 'imported' }))
+  const certificates = readRows(SERVED, resources).map(({ row, definition: { source, ...fields } }) =>
+    ({ name: row.name, version: row.version, ...fields, imported: source === 'imported' }))
   return {
     certificates: certificates.sort((one, other) => one.name < other.name ? -1 : 1),
     certificatesIndex: resources.filter(({ kind }) => kind === CERTIFICATE.name)
@@ -27,7 +29,16 @@ export function selectCertificates (resources: readonly ResourceRow[]): Certific
 }
 
 /** A key and its chain in PEM, and the fingerprint of the certificate. */
-export interface KeyPair { readonly fingerprint: string, readonly pem: string }
+export interface KeyPair {
+  readonly fingerprint: string
+  readonly pem: string
+  /** Of the resource when the pair was read. Release 0.1.4 did not save it. */
+  readonly version?: number | undefined
+}
+
+/** An import may bring another chain for the same certificate. */
+export const isCurrent = (pair: KeyPair | undefined, { fingerprint, imported, version }: Certificate): boolean =>
+  pair?.fingerprint === fingerprint && (!imported || pair.version === version)
 
 /** What nginx gets (lua/certificates.lua). */
 export interface NamedCertificates {
