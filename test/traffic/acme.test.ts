@@ -78,13 +78,13 @@ t.test('a missing or wrong CNAME is named, and the CA is not asked', { skip }, a
   t.equal(pebble.orders, 0)
 })
 
-t.test('a route of 0.1.1 for a wildcard whose DNS is elsewhere is no problem', { skip }, async t => {
+t.test('a route of 0.1.1 for a wildcard whose DNS is elsewhere is only a note', { skip }, async t => {
   const host = '*.none.customer.example'
   const problem = `${host}: a CA only gives a certificate for a wildcard by DNS-01; order it elsewhere and import it`
   const stored = { names: [host], automatic: true, failures: 40, problem, nextAt: at(HOUR_MS) }
   const holder = await cluster.hold([resource('route', 'all', { host }), resource('certificate', 'wildcard', stored)])
   await when(holder, host, ({ state }) => state === 'needs DNS')
-  t.same([await holder.problems(), pebble.orders], [[], 0])
+  t.same([(await holder.problems()).map(({ severity }) => severity), pebble.orders], [['info'], 0])
 })
 
 t.test('a route whose wildcard the CA cannot check gets three orders, and leaves no records', { skip }, async t => {
@@ -152,6 +152,16 @@ t.test('an order whose predecessor is replaced already is placed without it', { 
   const { fingerprint } = await show(holder, HOST)
   await pollAfter(holder, 0)
   t.has(await when(holder, HOST, shown => shown.fingerprint !== fingerprint || shown.failures > 0), { failures: 0 })
+  t.equal(pebble.orders, 2)
+})
+
+t.test('a name gets its own certificate if the CA refuses the other name of a shared one', { skip }, async t => {
+  const holder = await cluster.hold([resource('certificate', 'shared', {
+    names: ['*.hidden.customer.example', HOST], fingerprint: 'f', issuedAt: at(-80 * DAY_MS), expiresAt: at(10 * DAY_MS)
+  })])
+  await when(holder, 'wildcard_.shop.hive.example', ({ state, fingerprint }) =>
+    state === 'valid' && fingerprint !== 'f')
+  t.match(await holder.problems(), [{ type: 'expires-soon', remedy: /certificate remove shared$/ }])
   t.equal(pebble.orders, 2)
 })
 

@@ -40,7 +40,7 @@ export const wildcardBases = (names: readonly string[]): readonly string[] =>
   names.filter(name => name.startsWith('*.')).map(name => name.slice(2))
 
 /**
- * Whether a certificate was created for a wildcard route, and was never issued. That is no problem by itself: many such
+ * Whether a certificate was created for a wildcard route, and was never issued. That is only worth a note: many such
  * routes do without, because their DNS is elsewhere or the CA cannot see it.
  */
 export const isOptionalWildcard = (certificate: CertificateDefinition): boolean =>
@@ -52,6 +52,14 @@ export const REFUSALS_MAX = 3
 /** How many of the failures in a row were refusals. It is a tag, because release 0.1.1 accepts no new fields. */
 export const refusalsOf = ({ failures, tags }: Pick<Certificate, 'failures' | 'tags'>): number =>
   Math.min(failures, Number(tags['refusals']) || 0)
+
+/** The value of the tag `refused`. It has a digit for each name, because the names themselves would not fit. */
+export const refusedTag = (names: readonly string[], hosts: readonly string[]): string =>
+  names.map(name => hosts.includes(name.replace(/^\*\./, '')) ? '1' : '0').join('')
+
+/** The names that have failed the CA's last validation. */
+export const refusedNames = (one: Certificate): readonly string[] =>
+  refusalsOf(one) === 0 ? [] : one.names.filter((_, at) => one.tags['refused']?.[at] === '1')
 
 /**
  * The problem of a wildcard while nobody can tell whether it can be ordered. It is a stored format and must not change,

@@ -5,8 +5,10 @@
  * its nodes are upgraded.
  */
 
-import { AuthorityError, UNREACHABLE } from './acme/authority.ts'
-import { type Certificate, isOptionalWildcard, REFUSALS_MAX, refusalsOf, shortened, wasIssued } from './certificate.ts'
+import { AuthorityError, UNREACHABLE, ValidationError } from './acme/authority.ts'
+import {
+  type Certificate, isOptionalWildcard, REFUSALS_MAX, refusalsOf, refusedTag, shortened, wasIssued
+} from './certificate.ts'
 import { type Change, type Stored, timeText } from './store.ts'
 import { renewalTime, retryDelayMs } from './timing.ts'
 
@@ -61,6 +63,9 @@ export function afterFailure (present: Stored, error: Error, directory: string, 
     problem: error.message.slice(0, 512), failures, ordering: present.ordering && !isAnswer(error),
     nextAt: isOptionalWildcard(present) && refusals >= REFUSALS_MAX ? '' : timeText(now + waitMs),
     challenges: undefined,
-    tags: { refusals: `${refusals}`, ...!wasIssued(present) ? { 'next-ca': authorityTag(directory) } : {} }
+    tags: {
+      refusals: `${refusals}`, ...!wasIssued(present) && { 'next-ca': authorityTag(directory) },
+      ...error instanceof ValidationError && { refused: refusedTag(present.names, error.hosts) }
+    }
   }
 }

@@ -12,7 +12,7 @@ import {
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import {
-  type Certificate, covers, isPrivate, nameProblem, REFUSALS_MAX, readCertificate, refusalsOf,
+  type Certificate, covers, isPrivate, nameProblem, REFUSALS_MAX, readCertificate, refusalsOf, refusedNames,
   wasIssued, wildcardBases,
   ZONES_UNKNOWN
 } from './certificate.ts'
@@ -108,6 +108,19 @@ function isStuck (one: Certificate, now: number): boolean {
     Date.parse(nextAt) > now + WAIT_MS_MAX
 }
 
+/**
+ * The names of a shared certificate that need their own, because the CA refuses its other names. That takes an order
+ * for each, so they wait until the renewal is long overdue.
+ */
+function strandedNames (one: Certificate, now: number): readonly string[] {
+  const refused = refusedNames(one)
+  const isLate = wasIssued(one) ? overdueTime(one) <= now : refusalsOf(one) >= REFUSALS_MAX
+  return refused.length > 0 && isLate ? one.names.filter(name => !refused.includes(name)) : []
+}
+
+const wantedHosts = ({ hosts, certificates }: Rows, now: number): readonly string[] =>
+  [...new Set([...hosts, ...certificates.flatMap(one => strandedNames(one, now))])]
+
 /** Whether the setting `directory` has changed, and the new CA has yet to replace a certificate (`transitions.ts`). */
 const awaitsOtherCa = ({ tags }: Certificate): boolean => tags['next-ca'] !== undefined
 
@@ -115,11 +128,12 @@ export const isFor = (host: string, { names }: Certificate): boolean => names.so
 
 /**
  * Hosts that no certificate covers, or only an imported one that nobody has replaced in time, or a wildcard that is
- * stuck. A host waits for a wildcard that is being ordered, or is about to be.
+ * stuck, or a shared one with a dead name. A host waits for a wildcard that is being ordered, or is about to be.
  */
 export function uncovered ({ hosts, certificates }: Rows, now: number): readonly string[] {
   const lasting = certificates.filter(one => one.source === 'acme' || renewalTime(one) > now)
-  const missing = hosts.filter(host =>
+    .map(one => strandedNames(one, now).length === 0 ? one : { ...one, names: [...refusedNames(one)] })
+  const missing = wantedHosts({ hosts, certificates }, now).filter(host =>
     !lasting.some(one => isFor(host, one) && (host.startsWith('*.') || !isStuck(one, now))))
   return missing.filter(host => !missing.some(other => other !== host && covers(other, host)))
 }
@@ -132,7 +146,8 @@ export function uncovered ({ hosts, certificates }: Rows, now: number): readonly
 export function unneeded ({ hosts, certificates }: Rows, now: number): readonly Certificate[] {
   const wildcards = certificates.filter(one => one.source === 'acme' && one.problem === '' && renewalTime(one) > now &&
     !awaitsOtherCa(one) && wildcardBases(one.names).length > 0)
-  const isNeeded = (name: string): boolean => hosts.includes(name) &&
+  const wanted = wantedHosts({ hosts, certificates }, now)
+  const isNeeded = (name: string): boolean => wanted.includes(name) &&
     (name.startsWith('*.') || !wildcards.some(({ names }) => names.some(other => covers(other, name))))
   const isServing = (one: Certificate): boolean => wildcardBases(one.names).length > 0 &&
     hosts.some(host => isFor(host, one)) && (Date.parse(one.expiresAt) > now || !isStuck(one, now))

@@ -1,7 +1,7 @@
 /** Which certificates are ordered, and when. */
 import type { RoleState } from '@hivemind/role'
 import t from 'tap'
-import { AuthorityError, UNREACHABLE } from '../src/acme/authority.ts'
+import { AuthorityError, UNREACHABLE, ValidationError } from '../src/acme/authority.ts'
 import {
   type Certificate,
   certificateNameFor,
@@ -108,6 +108,20 @@ t.test('hosts below a wildcard wait through its temporary errors', async t => {
   t.notOk(waits(REFUSED, REFUSED, REFUSED))
   t.notOk(waits(...Array.from({ length: 8 }, () => DOWN)))
   t.notOk(waits(new AuthorityError('rateLimited', 'tomorrow', { waitMs: DAY_MS })))
+})
+
+t.test('the living names of a shared certificate get their own before it expires', async t => {
+  const [routed, other, dead] = ['a.example.com', 'b.example.com', 'dead.example.com']
+  const shared = { ...ISSUED, names: [routed, other, dead] }
+  const refused = (...hosts: readonly string[]) =>
+    ({ ...shared, ...afterFailure(shared, new ValidationError('dns', 'no', hosts), LETS_ENCRYPT, NOW) }) as Certificate
+  const rows = (...certificates: readonly Certificate[]) => ({ hosts: [routed, dead], certificates })
+  const late = NOW + 76 * DAY_MS
+  t.same(uncovered(rows(refused(dead)), NOW + 70 * DAY_MS), [])
+  t.same(uncovered(rows(refused(dead)), late), [routed, other])
+  t.same(uncovered(rows(refused(...shared.names)), late), [], 'more orders do not help if all names fail')
+  const split = rows(refused(dead), { ...ISSUED, names: [other], automatic: true })
+  t.same([uncovered(split, late), unneeded(split, late)], [[routed], []])
 })
 
 t.test('only three refusals end the orders for the wildcard of a route', async t => {

@@ -22,7 +22,14 @@ const CASES: ReadonlyArray<readonly [string, ReadonlyArray<Partial<Certificate>>
   ['a short-lived one', [valid(3, 6)], /^$/],
   ['a failed order', [failed], /^critical order-failed: .*the CA gets 404$/],
   ['a failed order without a route', [{ ...failed, names: ['other.test'] }], /^warning order-failed/],
-  ['the wildcard of a route, which needs DNS', [{ ...wildcard, automatic: true, problem: 'no CNAME' }], /^$/],
+  [
+    'the wildcard of a route, which needs DNS', [{ ...wildcard, automatic: true, problem: 'no CNAME' }],
+    /^info needs-dns: .* of \*\.test$/
+  ],
+  [
+    'an expired one whose living name has its own', [{ ...valid(-1), names: ['shop.test', 'dead.test'] }, valid(80)],
+    /^warning expired/
+  ],
   ['an added wildcard that needs DNS', [{ ...wildcard, problem: 'no CNAME' }], /^warning order-failed: .*no CNAME$/],
   ['a wildcard that the CA refuses', [{ ...wildcard, ...failed, automatic: true }], /^warning order-failed/],
   [

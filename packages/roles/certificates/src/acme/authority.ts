@@ -40,6 +40,17 @@ export class AuthorityError extends Error {
   }
 }
 
+/** The CA has checked the names of an order, and has not found our answer for these hosts. */
+export class ValidationError extends AuthorityError {
+  /** A wildcard has the host of its base name. */
+  readonly hosts: readonly string[]
+
+  constructor (type: string, message: string, hosts: readonly string[]) {
+    super(type, message)
+    this.hosts = hosts
+  }
+}
+
 /** A request of `axios`, which passes on the fields that it does not know. */
 interface Request {
   /** The JWS of a POST, as JSON. */

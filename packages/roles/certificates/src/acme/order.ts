@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { backoffMs } from '@hivemind/system'
 import type { Client, Order } from 'acme-client'
 import { wildcardBases } from '../certificate.ts'
-import { AuthorityError, loaded } from './authority.ts'
+import { AuthorityError, loaded, ValidationError } from './authority.ts'
 
 /** What is stored in a secret before the CA is told to check anything. */
 export interface OpenOrder {
@@ -132,8 +132,11 @@ async function failureOf (order: Order, client: Client): Promise<AuthorityError>
   const problems = (await client.getAuthorizations(order)).flatMap(({ identifier, challenges }) =>
     challenges.flatMap(({ error }) => {
       const { type = '', detail = '' } = Object(error) as { readonly type?: string, readonly detail?: string }
-      return detail === '' ? [] : [{ type: type.split(':').at(-1) ?? '', text: `${identifier.value}: ${detail}` }]
+      return detail === '' ? [] : [{ type: type.split(':').at(-1) ?? '', host: identifier.value, detail }]
     }))
   const { detail = 'the CA has ended the order' } = Object(order.error) as { readonly detail?: string }
-  return new AuthorityError(problems[0]?.type ?? 'invalid', problems.map(({ text }) => text).join('; ') || detail)
+  const [first] = problems
+  if (first === undefined) return new AuthorityError('invalid', detail)
+  const findings = problems.map(one => `${one.host}: ${one.detail}`).join('; ')
+  return new ValidationError(first.type, findings, problems.map(({ host }) => host))
 }

@@ -1,13 +1,13 @@
 /** The types of problems that the role reports. Pure. */
 import { defineProblem, hivemind, problemFactory, type Severity, type Step, step } from '@hivemind/role'
-import { type Certificate, refusalsOf, wildcardBases } from '../certificate.ts'
+import { type Certificate, refusalsOf, refusedNames, wildcardBases } from '../certificate.ts'
 
 interface Standing {
   readonly certificate: Certificate
   readonly agreed: boolean
   /** Whether its last order has failed. */
   readonly hasFailed: boolean
-  /** Whether a route needs it, and cannot use it. */
+  /** Whether a route needs it, and has no valid certificate. */
   readonly isMissed: boolean
 }
 
@@ -29,7 +29,14 @@ const expiryCause = (verb: string) => ({ certificate: { name, expiresAt, problem
 function renewalRemedy ({ certificate, agreed }: Standing): readonly Step[] {
   if (certificate.source === 'imported') return [step('Import a new one: ', IMPORT)]
   if (!agreed) return [step('Import one (', IMPORT, '), or'), AGREE]
-  return [step(`${adviceFor(certificate)}.`), step('Then: ', hivemind`certificate renew ${certificate.name}`)]
+  const { name, names } = certificate
+  const hasDeadName = names.length > 1 && refusedNames(certificate).length > 0
+  const removal = step('If you have given up a name, remove the certificate once its other names have their own: ',
+    hivemind`certificate remove ${name}`)
+  return [
+    step(`${adviceFor(certificate)}.`), step('Then: ', hivemind`certificate renew ${name}`),
+    ...hasDeadName ? [removal] : []
+  ]
 }
 
 /** Only a refusal says something about the names. After both kinds of failure, we do not know which was the last. */
@@ -44,7 +51,21 @@ function adviceFor (one: Certificate): string {
   return refusals === 0 ? waiting : `${waiting}. The CA has also refused an attempt: ${needed}`
 }
 
+const NAMES_SHOWN = 3
+
 export const problemTypes = {
+  'needs-dns': defineProblem({
+    about: ['role'], severity: 'info', impact: 'aside',
+    meaning: 'Names that never had a certificate wait for their DNS records.',
+    advice: 'Create the records. The certificates then follow by themselves.',
+    cause: (names: readonly string[]) => `HTTPS waits for the DNS records of ${names.slice(0, NAMES_SHOWN).join(', ')}` +
+      (names.length > NAMES_SHOWN ? `, and ${names.length - NAMES_SHOWN} more` : ''),
+    remedy: () => [
+      step('A name must lead to port 80 of the balancers, and a wildcard to the role dns.'),
+      step('For what each one lacks: ', hivemind`certificate list`)
+    ]
+  }),
+
   'order-failed': defineProblem({
     about: ['certificate'], severity: BY_NEED,
     meaning: "The first order has failed, or nobody has agreed to the CA's terms.",

@@ -2,7 +2,7 @@
 import { gauge, type Metric, type Problem } from '@hivemind/role'
 import { type Certificate, covers, isOptionalWildcard, wasIssued } from '../certificate.ts'
 import { OVERDUE } from '../timing.ts'
-import type { View } from '../view.ts'
+import { isFor, type View } from '../view.ts'
 import { problem } from './problem-types.ts'
 
 const SOON_MS = 14 * 86_400_000
@@ -11,8 +11,17 @@ type Known = Pick<View, 'certificates' | 'hosts'>
 
 export const certificateProblems = (view: Known & Pick<View, 'invalid'>, agreed: boolean, now: number): Problem[] => [
   ...view.certificates.flatMap(one => problemOf(one, view, agreed, now) ?? []),
-  ...view.invalid.map(({ name, problem: why }) => problem('invalid-certificate', `certificate/${name}`, { name, why }))
+  ...view.invalid.map(({ name, problem: why }) => problem('invalid-certificate', `certificate/${name}`, { name, why })),
+  ...agreed ? waitingNote(view, now) : []
 ]
+
+/** One note for all names that get their first certificate as soon as somebody changes their DNS records. */
+function waitingNote (view: Known, now: number): Problem[] {
+  const waiting = view.certificates.filter(one => isWaiting(one) && !isReplaced(one, view, true, now))
+  return waiting.length === 0 ? [] : [problem('needs-dns', 'role/certificates', waiting.flatMap(({ names }) => names))]
+}
+
+const isWaiting = (one: Certificate): boolean => isOptionalWildcard(one) && one.failures === 0 && one.problem !== ''
 
 /** The worst that can be said about a certificate; null if all is well. */
 export function problemOf (one: Certificate, view: Known, agreed: boolean, now: number): Problem | null {
@@ -21,10 +30,10 @@ export function problemOf (one: Certificate, view: Known, agreed: boolean, now: 
   const { name, names } = one
   // Until a wildcard is issued, the hosts below it get certificates of their own.
   const needed = !wasIssued(one) ? names.filter(name => !name.startsWith('*.')) : names
-  const isUsed = view.hosts.some(host => needed.some(name => covers(name, host)))
-  const isUsable = Date.parse(one.expiresAt) > now
+  const isMissed = view.hosts.some(host => needed.some(name => covers(name, host)) &&
+    !view.certificates.some(other => isFor(host, other) && Date.parse(other.expiresAt) > now))
   const { type, hasFailed } = found
-  return problem(type, `certificate/${name}`, { certificate: one, agreed, hasFailed, isMissed: isUsed && !isUsable })
+  return problem(type, `certificate/${name}`, { certificate: one, agreed, hasFailed, isMissed })
 }
 
 interface Finding {
