@@ -61,6 +61,20 @@ export const refusedTag = (names: readonly string[], hosts: readonly string[]): 
 export const refusedNames = (one: Certificate): readonly string[] =>
   refusalsOf(one) === 0 ? [] : one.names.filter((_, at) => one.tags['refused']?.[at] === '1')
 
+/** When its last validations have failed, the oldest first. */
+export const refusalTimes = ({ tags }: Pick<Certificate, 'tags'>): readonly number[] =>
+  (tags['refused-at'] ?? '').split('.').filter(text => /^\d{1,14}$/.test(text)).map(Number)
+
+/** Whether the CA has not found a balancer behind the names of a new certificate. */
+export const awaitsArrival = (one: Certificate): boolean =>
+  !wasIssued(one) && refusedNames(one).length > 0 && wildcardBases(one.names).length === 0
+
+/** @param place - the tag `dns` (`challenges/arrival.ts`) */
+export const isHere = (place = ''): boolean => place.startsWith('here.')
+
+/** Whether neither the CA nor our own lookup has seen the names of a new certificate lead here. */
+export const leadsElsewhere = (one: Certificate): boolean => awaitsArrival(one) && !isHere(one.tags['dns'])
+
 /**
  * The problem of a wildcard while nobody can tell whether it can be ordered. It is a stored format and must not change,
  * because it is written while the manifest of release 0.1.1 accepts no field for a code.
@@ -80,6 +94,7 @@ export function stateOf (certificate: Certificate, agreed: boolean, now: number)
   if (isValid) return failures > 0 || problem !== '' ? 'valid, renewal fails' : 'valid'
   if (wasIssued(certificate)) return 'expired'
   if (source === 'acme' && !agreed) return 'not ordered'
+  if (leadsElsewhere(certificate)) return 'needs DNS'
   return failures > 0 ? 'failed' : problem !== '' ? 'needs DNS' : ordering ? 'ordering' : 'waiting'
 }
 
@@ -112,7 +127,7 @@ export const covers = (name: string, host: string): boolean =>
 const PRIVATE = /\.(test|example|invalid|localhost|local|internal|home\.arpa|lan|onion)$/
 export const isPrivate = (name: string): boolean => PRIVATE.test(name)
 
-const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 8)
+export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 8)
 export const shortened = (text: string, length: number): string =>
   text.length <= length ? text : `${text.slice(0, length - 9)}-${digestOf(text)}`
 

@@ -34,7 +34,7 @@ export const config = z.strictObject({
     .min(1)
     .max(8)
     .optional()
-    .describe('DNS resolvers that see the CNAMEs for wildcards as the CA does; by default those of the node.'),
+    .describe('DNS resolvers that see your names as the CA does; by default those of the node.'),
   readers: z
     .array(z.string().regex(NAMES.role.pattern, `expected ${NAMES.role.expected}`))
     .max(16)

@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs'
 import { CERTIFICATE, logSchemas, NAME_SERVERS, ROUTE, ROUTES } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET, readCertificate } from './certificate.ts'
+import { LOOKUP_MS, NameWatch } from './challenges/name-watch.ts'
 import { asks, commands } from './commands.ts'
 import { config } from './config.ts'
 import { Holder } from './holder.ts'
@@ -15,6 +16,7 @@ import { certificateMetrics, certificateProblems } from './monitoring/problems.t
 import { selectView } from './view.ts'
 
 const holder = new Holder()
+const nameWatch = new NameWatch()
 
 export const role = defineRole({
   name: 'certificates',
@@ -38,7 +40,10 @@ export const role = defineRole({
     return typeof read === 'string' && read !== '' ? read : null
   },
   reconcile: async (view, context) => await holder.reconcile(view, context),
-  every: { renewals: { ms: 60_000, run: async context => await holder.pollRenewals(context) } },
+  every: {
+    renewals: { ms: 60_000, run: async context => await holder.pollRenewals(context) },
+    lookups: { ms: LOOKUP_MS, run: async context => await nameWatch.check(context) }
+  },
   problems: ({ view, config }) => certificateProblems(view, config.agreed, Date.now()),
   metrics: ({ view }) => certificateMetrics(view.certificates),
   sleep: holder.sleep,

@@ -192,7 +192,10 @@ async function store (certificate: Certificate, text: string, context: Certifica
   await change(certificate, context, {
     issuer, issuedAt, expiresAt, fingerprint, secret, nextAt: timeText(renewalTime({ name, issuedAt, expiresAt })),
     ordering: false, failures: 0, problem: '', challenges: undefined,
-    tags: { ca: authorityTag(directory), 'next-ca': undefined, refusals: undefined, refused: undefined }
+    tags: {
+      'ca': authorityTag(directory), 'next-ca': undefined, 'refusals': undefined, 'refused': undefined,
+      'refused-at': undefined, 'dns': undefined, 'dns-moves': undefined
+    }
   }, nextStep(certificate, context, `${issuer} has issued it, and it is valid until ${expiresAt}`))
   await context.removeSecret(orderSecret(name))
   context.log('info', `certificate ${name} is valid until ${expiresAt}`)

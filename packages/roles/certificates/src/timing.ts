@@ -18,6 +18,7 @@ const POLL_MS_MAX = 12 * 60 * MINUTE_MS
 const SUGGESTED_MS_MIN = 60 * MINUTE_MS
 
 /** Let's Encrypt allows five failed validations of a name in an hour. */
+export const VALIDATIONS_MAX = 5
 const FAILED_MS = 2 * MINUTE_MS
 const FAILED_FACTOR = 3
 const FAILED_MS_MAX = 12 * 60 * MINUTE_MS
@@ -76,6 +77,17 @@ export function retryDelayMs (failures: number, isReached: boolean): number {
   return isReached
     ? Math.min(FAILED_MS_MAX, FAILED_MS * FAILED_FACTOR ** (failures - 1))
     : backoffMs(failures, UNREACHABLE_MS, UNREACHABLE_MS_MAX)
+}
+
+/**
+ * When the CA may check a name again. The last validation that it allows in an hour is kept for the name's first move,
+ * which may come after the usual retries have used the others.
+ *
+ * @param refusals - when validations have failed, the oldest first
+ */
+export function nextValidationTime (refusals: readonly number[], now: number, isFirstMove = false): number {
+  const oldest = refusals.at(isFirstMove ? -VALIDATIONS_MAX : 1 - VALIDATIONS_MAX)
+  return oldest === undefined ? now : Math.max(now, Math.min(now, oldest) + 61 * MINUTE_MS)
 }
 
 /** Milliseconds until the role may order again, by the limits of CAs. */

@@ -7,10 +7,10 @@
 
 import { AuthorityError, UNREACHABLE, ValidationError } from './acme/authority.ts'
 import {
-  type Certificate, isOptionalWildcard, REFUSALS_MAX, refusalsOf, refusedTag, shortened, wasIssued
+  type Certificate, isOptionalWildcard, REFUSALS_MAX, refusalsOf, refusalTimes, refusedTag, shortened, wasIssued
 } from './certificate.ts'
 import { type Change, type Stored, timeText } from './store.ts'
-import { renewalTime, retryDelayMs } from './timing.ts'
+import { nextValidationTime, renewalTime, retryDelayMs, VALIDATIONS_MAX } from './timing.ts'
 
 /** A directory as the value of a tag. */
 export const authorityTag = (directory: string): string => shortened(directory.replace(/[^\w.:/@+-]/g, '_'), 128)
@@ -59,13 +59,16 @@ export function afterFailure (present: Stored, error: Error, directory: string, 
   const refusals = refusalsOf(present) + (isRefused ? 1 : 0)
   const askedMs = error instanceof AuthorityError ? error.waitMs : 0
   const waitMs = Math.max(askedMs, retryDelayMs(isRefused ? refusals : failures, isAnswer(error)))
+  const isInvalid = error instanceof ValidationError
+  const times = [...refusalTimes(present), ...isInvalid ? [now] : []].slice(-VALIDATIONS_MAX)
+  const nextAt = timeText(Math.max(now + waitMs, isInvalid ? nextValidationTime(times, now) : now))
   return {
     problem: error.message.slice(0, 512), failures, ordering: present.ordering && !isAnswer(error),
-    nextAt: isOptionalWildcard(present) && refusals >= REFUSALS_MAX ? '' : timeText(now + waitMs),
+    nextAt: isOptionalWildcard(present) && refusals >= REFUSALS_MAX ? '' : nextAt,
     challenges: undefined,
     tags: {
       refusals: `${refusals}`, ...!wasIssued(present) && { 'next-ca': authorityTag(directory) },
-      ...error instanceof ValidationError && { refused: refusedTag(present.names, error.hosts) }
+      ...isInvalid && { 'refused': refusedTag(present.names, error.hosts), 'refused-at': times.join('.') }
     }
   }
 }

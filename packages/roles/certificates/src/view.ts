@@ -10,7 +10,7 @@ import {
   readFacts,
   readRows
 } from '@hivemind/contracts'
-import type { ResourceRow, RoleState } from '@hivemind/role'
+import { addressesOf, type ResourceRow, type RoleState } from '@hivemind/role'
 import {
   type Certificate, covers, isPrivate, nameProblem, REFUSALS_MAX, readCertificate, refusalsOf, refusedNames,
   wasIssued, wildcardBases,
@@ -24,6 +24,7 @@ const ROUTE_HOSTS = pickFields(ROUTE, 'host', 'https')
 
 export interface Balancer {
   readonly name: string
+  readonly addresses: readonly string[]
   /** Log index of the last change of a certificate that its nginx knows; null if it has not said so. */
   readonly index: number | null
 }
@@ -57,8 +58,9 @@ export function selectView ({ resources, members, feeds }: RoleState, { director
     certificates: rows.flatMap(({ read }) => typeof read === 'string' ? [] : [read]),
     invalid: rows.flatMap(({ name, read }) => typeof read === 'string' ? [{ name, problem: read }] : []),
     ...hostsOf(resources, directory === LETS_ENCRYPT),
-    balancers: publishersOf(ROUTES, members).filter(({ reachable }) => reachable)
-      .map(({ id, name }) => ({ name, index: published.get(id)?.facts.certificates.index ?? null })).sort(byName),
+    balancers: publishersOf(ROUTES, members).filter(({ reachable }) => reachable).map(one => ({
+      name: one.name, addresses: addressesOf(one), index: published.get(one.id)?.facts.certificates.index ?? null
+    })).sort(byName),
     nameServers: nameServersOf({ members, feeds }, directory === LETS_ENCRYPT)
   }
 }

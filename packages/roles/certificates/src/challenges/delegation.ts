@@ -55,12 +55,21 @@ export async function findRecordNames (
   return found
 }
 
+export function openResolver (servers: Config['resolvers']): Resolver {
+  const resolver = new Resolver(QUERY)
+  if (servers !== undefined) resolver.setServers(servers)
+  return resolver
+}
+
+/** Whether a lookup has failed because there is no such record. */
+export const isMissing = (error: unknown): boolean =>
+  ['ENODATA', 'ENOTFOUND'].includes((error as NodeJS.ErrnoException).code ?? '')
+
 /** @returns the last name that is found, and the code of an error that may hide more */
 async function followAliases (
   name: string, servers: Config['resolvers']
 ): Promise<{ readonly target: string, readonly failure: string | null }> {
-  const resolver = new Resolver(QUERY)
-  if (servers !== undefined) resolver.setServers(servers)
+  const resolver = openResolver(servers)
   let target = name
   try {
     for (let aliases = 0; aliases < ALIASES_MAX; aliases++) {
@@ -70,7 +79,7 @@ async function followAliases (
     }
   } catch (error) {
     const { code = 'unknown' } = error as NodeJS.ErrnoException
-    if (code !== 'ENODATA' && code !== 'ENOTFOUND') return { target, failure: code }
+    if (!isMissing(error)) return { target, failure: code }
   }
   return { target, failure: null }
 }

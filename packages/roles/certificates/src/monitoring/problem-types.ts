@@ -58,7 +58,8 @@ export const problemTypes = {
     about: ['role'], severity: 'info', impact: 'aside',
     meaning: 'Names that never had a certificate wait for their DNS records.',
     advice: 'Create the records. The certificates then follow by themselves.',
-    cause: (names: readonly string[]) => `HTTPS waits for the DNS records of ${names.slice(0, NAMES_SHOWN).join(', ')}` +
+    cause: (names: readonly string[]) =>
+      `HTTPS waits for the DNS records of ${names.slice(0, NAMES_SHOWN).join(', ')}` +
       (names.length > NAMES_SHOWN ? `, and ${names.length - NAMES_SHOWN} more` : ''),
     remedy: () => [
       step('A name must lead to port 80 of the balancers, and a wildcard to the role dns.'),

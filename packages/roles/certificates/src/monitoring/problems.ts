@@ -1,6 +1,8 @@
 /** The problems and metrics of certificates: those that are missing, have expired, or soon will. Pure. */
 import { gauge, type Metric, type Problem } from '@hivemind/role'
-import { type Certificate, covers, isOptionalWildcard, wasIssued } from '../certificate.ts'
+import {
+  type Certificate, covers, isOptionalWildcard, leadsElsewhere, refusedNames, wasIssued
+} from '../certificate.ts'
 import { OVERDUE } from '../timing.ts'
 import { isFor, type View } from '../view.ts'
 import { problem } from './problem-types.ts'
@@ -17,16 +19,20 @@ export const certificateProblems = (view: Known & Pick<View, 'invalid'>, agreed:
 
 /** One note for all names that get their first certificate as soon as somebody changes their DNS records. */
 function waitingNote (view: Known, now: number): Problem[] {
-  const waiting = view.certificates.filter(one => isWaiting(one) && !isReplaced(one, view, true, now))
+  const waiting = view.certificates.filter(one => isWaiting(one, view) && !isReplaced(one, view, true, now))
   return waiting.length === 0 ? [] : [problem('needs-dns', 'role/certificates', waiting.flatMap(({ names }) => names))]
 }
 
-const isWaiting = (one: Certificate): boolean => isOptionalWildcard(one) && one.failures === 0 && one.problem !== ''
+function isWaiting (one: Certificate, { certificates }: Known): boolean {
+  if (isOptionalWildcard(one)) return one.failures === 0 && one.problem !== ''
+  return leadsElsewhere(one) &&
+    !refusedNames(one).some(host => certificates.some(other => wasIssued(other) && isFor(host, other)))
+}
 
 /** The worst that can be said about a certificate; null if all is well. */
 export function problemOf (one: Certificate, view: Known, agreed: boolean, now: number): Problem | null {
   const found = findingOf(one, agreed, now)
-  if (found === null || isReplaced(one, view, agreed, now)) return null
+  if (found === null || (agreed && isWaiting(one, view)) || isReplaced(one, view, agreed, now)) return null
   const { name, names } = one
   // Until a wildcard is issued, the hosts below it get certificates of their own.
   const needed = !wasIssued(one) ? names.filter(name => !name.startsWith('*.')) : names

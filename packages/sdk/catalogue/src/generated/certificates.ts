@@ -15,7 +15,7 @@ export const certificates: ShippedRole = {
     {"name":"directory","type":"text","about":"Directory of an ACME server (RFC 8555). Certificates of a former one are replaced.","required":false,"default":"\"https://acme-v02.api.letsencrypt.org/directory\""},
     {"name":"caFile","type":"text","about":"File on each node with the root certificate of a private CA.","required":false},
     {"name":"externalAccount","type":"text","about":"Key id of an external account, as some CAs give it; its HMAC key is the secret `certificates.external-account`.","required":false},
-    {"name":"resolvers","type":"list of text","about":"DNS resolvers that see the CNAMEs for wildcards as the CA does; by default those of the node.","required":false},
+    {"name":"resolvers","type":"list of text","about":"DNS resolvers that see your names as the CA does; by default those of the node.","required":false},
     {"name":"readers","type":"list of text","about":"Roles that may read the keys.","required":false,"default":"[\"nginx\"]"},
     {"name":"automatic","type":"true or false","about":"Whether hosts of routes get certificates by themselves.","required":false,"default":"true"}
   ],

@@ -8,7 +8,7 @@ export const hivemindNotifier: ShippedRole = {
   holders: "one",
   systemPackages: [],
   topics: [],
-  secrets: ["hivemind-webhook","hivemind-smtp"],
+  secrets: ["hivemind-webhook","hivemind-smtp","hivemind-heartbeat"],
   settings: [
     {"name":"mail","type":"object","about":"Notices by mail. The server is in the secret hivemind-smtp.","required":false},
     {"name":"mail.from","type":"text","about":"Sender.","required":true},

@@ -53,6 +53,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'hivemind-backup backup-damaged': {"about":["app","volume","vm","cluster"]},
   'hivemind-backup backup-unread': {"about":["app","volume","vm","cluster"]},
   // certificates
+  'certificates needs-dns': {"about":["role"],"impact":"aside"},
   'certificates order-failed': {"about":["certificate"]},
   'certificates expired': {"about":["certificate"]},
   'certificates expires-soon': {"about":["certificate"],"impact":"aside"},
@@ -76,6 +77,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   // dns
   'dns not-answering': {"about":["role"]},
   'dns records-left-out': {"about":["zone"]},
+  'dns secondary-stale': {"about":["zone"]},
   'dns update-fails': {"about":["zone"]},
   // fleet
   'fleet provider-refuses': {"about":["pool"]},
@@ -160,6 +162,8 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'nginx not-answering': {"about":["role"]},
   'nginx nginx-outdated': {"about":["role"],"impact":"aside"},
   'nginx https-fails': {"about":["role"]},
+  'nginx handshake-fails': {"about":["certificate"]},
+  'nginx certificate-rejected': {"about":["certificate"],"impact":"aside"},
   'nginx address-removed': {"about":["role"]},
   'nginx bucket-keys': {"about":["role"]},
   'nginx auth-secret': {"about":["secret"]},
@@ -169,6 +173,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   // hivemind-notifier
   'hivemind-notifier no-channel': {"about":["role"]},
   'hivemind-notifier not-sent': {"about":["channel"]},
+  'hivemind-notifier heartbeat-fails': {"about":["channel"]},
   'hivemind-notifier recipient-refused': {"about":["channel"]},
   // package-server
   'package-server package-missing': {"about":["package"]},
