@@ -1,22 +1,22 @@
 /**
  * Time of `user usage --month` for 5,000 users, and the size of 24 months of their totals. Limits: 2 s, and 10 MB.
  *
- * The role `accounts` first runs in this process under a simulated clock, where every user has traffic on every proxy.
+ * The view of `accounts` first runs in this process under a simulated clock. Every user has traffic on every proxy.
  * That gives the history, and the time to add up the reports of all proxies. A real agent then gets the history, and
  * answers the whole command. `--users 5000`, `--proxies 20`.
  */
 import { mock } from 'node:test'
 import { parseArgs } from 'node:util'
-import type { ResourceRow } from '@hivemind/role'
-import { harness } from '@hivemind/role/harness'
+import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { addMonths, oldestKeptMonth, pastMonths, previousMonth } from '@hivemind/system'
-import { role } from '../packages/roles/ssh-proxy/src/accounts/index.ts'
+import { trackAccounts } from '../packages/roles/ssh-proxy/src/accounts/view.ts'
 import { USAGE, usageFacts } from '../packages/roles/ssh-proxy/src/shared/accounting.ts'
 import { expectOk, Fleet } from '../test/support/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const [REPORT_MS_MAX, HISTORY_BYTES_MAX] = [2_000, 10e6]
 const MONTHLY_BYTES = 50e9
+const NONE = { put: [], drop: [] }
 
 const { values } = parseArgs({
   options: { users: { type: 'string', default: '5000' }, proxies: { type: 'string', default: '20' } }
@@ -33,8 +33,9 @@ function proxiesAfter (month: string, count: number) {
   const facts = usageFacts({ users: Object.fromEntries(users.map(({ name }) => [name, usage])), counted: {} }, at)
   const ids = Array.from({ length: count }, (_, index) => `N${index}`)
   return {
-    members: ids.map(id => ({ id, name: id, addresses: [], reachable: true })),
-    feeds: ids.map(origin => ({ topic: USAGE, origin, boot: 1, seq: at, at, facts }))
+    resources: NONE,
+    members: { ...NONE, put: ids.map(id => ({ id, name: id, addresses: [], reachable: true })) },
+    feeds: { ...NONE, put: ids.map(origin => ({ topic: USAGE, origin, boot: 1, seq: at, at, facts })) }
   }
 }
 
@@ -48,21 +49,33 @@ async function slowestOfFive (work: () => Promise<unknown>): Promise<number> {
   return slowestMs
 }
 
-const holder = harness(role)
-holder.apply({ resources: users }).grant()
+const tracker = trackAccounts()
+tracker.apply({ members: NONE, feeds: NONE, resources: { put: users, drop: [] } })
+const { usage } = tracker.view({ self: { id: 'a', name: 'a' }, degraded: false })
+const history = new Map<string, ResourceRow>()
+
+/** Nothing expires within 24 months, so every write creates or changes a resource. */
+function write (facts: readonly RoleFact[]): void {
+  const put = facts.map(({ body }) => body as ResourceRow).map(row => ({ ...history.get(row.id), ...row }))
+  for (const row of put) history.set(row.id, row)
+  tracker.apply({ members: NONE, feeds: NONE, resources: { put, drop: [] } })
+}
+
 // A closed month has the same size for any number of proxies, so one is enough here.
 for (const month of pastMonths(oldestKeptMonth(now), now)) {
   mock.timers.enable({ apis: ['Date'], now: Date.parse(addMonths(month, 1)) })
-  await holder.apply(proxiesAfter(month, 1)).settled()
-  for (const work of ['months', 'saved', 'months']) await holder.run(`every.${work}`)
+  tracker.apply(proxiesAfter(month, 1))
+  write(usage.history.plan(Date.now()))
+  write([...usage.unsaved(Date.now())].flat())
+  write(usage.history.plan(Date.now()))
   mock.timers.reset()
 }
-const { resources } = holder
-const historyBytes = JSON.stringify(resources.filter(({ kind }) => kind !== 'user')).length
-await holder.apply(proxiesAfter(previousMonth(now), Number(values.proxies))).settled()
-await holder.run('every.saved')
-const sumMs = await slowestOfFive(async () => await holder.ask('user-usage', { month: previousMonth(now) }))
-await holder.stop()
+const resources = [...users, ...history.values()]
+const historyBytes = JSON.stringify([...history.values()]).length
+const lastMonth = previousMonth(now)
+tracker.apply(proxiesAfter(lastMonth, Number(values.proxies)))
+write([...usage.unsaved(now)].flat())
+const sumMs = await slowestOfFive(async () => users.map(({ name }) => usage.reportersIn(lastMonth, name)))
 
 const fleet = new Fleet()
 try {
