@@ -6,7 +6,7 @@
  * before the ledger moves on: each becomes a resource such as `spending/2030-01`, which release 0.1.4 ignores.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { addMonths, monthOf, MONTHS_KEPT, oldestKeptMonth, pastMonths } from '@hivemind/system'
+import { addMonths, MONTHS_KEPT, monthOf, oldestKeptMonth, pastMonths } from '@hivemind/system'
 import { wasCreated } from './pool.ts'
 import { costsIn, type Ledger, ledger } from './spending.ts'
 import { type FleetContext, type FleetView, SPENDING_KIND } from './view.ts'

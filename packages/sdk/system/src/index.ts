@@ -10,7 +10,6 @@ export {
   type ReplaceOptions, readIfAny, removeDurably, renameDurably, replaceFile, replaceFileSync, syncDirectory, syncFile
 } from './files.ts'
 export { logTime, mergeByTime } from './log-order.ts'
-export { formatMoment, parseMoment } from './time/moment.ts'
 export {
   likelyCause, PROBE_OUTCOME, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe
 } from './probe.ts'
@@ -22,6 +21,7 @@ export {
   findProgram, MonitorProgram, ProgramError, type ProgramOutput, type RunOptions, run, runSync
 } from './programs.ts'
 export { mappingsOf, replacedFilesIn, replacedFilesOf } from './replaced-files.ts'
+export { formatMoment, parseMoment } from './time/moment.ts'
 export {
   addMonths, MONTH_PATTERN, MONTHS_KEPT, monthOf, oldestKeptMonth, pastMonths, previousMonth
 } from './time/months.ts'

@@ -1,11 +1,11 @@
 /** `hivemind scale budget`: what the pools cost in this month or an earlier one. */
 import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
-import { MONTH_PATTERN, monthOf, MONTHS_KEPT } from '@hivemind/system'
+import { MONTH_PATTERN, MONTHS_KEPT, monthOf } from '@hivemind/system'
 import * as z from 'zod'
 import { budgetUsesOf } from '../budgets/budget-watch.ts'
-import { spendingHistory } from '../spending-history.ts'
 import type { FleetHolder } from '../holder.ts'
 import { amountText, costsIn, spendingOf } from '../spending.ts'
+import { spendingHistory } from '../spending-history.ts'
 import type { CommandContext, FleetAsks } from './shared.ts'
 
 const input = z.strictObject({

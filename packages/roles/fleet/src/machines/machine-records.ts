@@ -3,10 +3,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import { FIRST_LINEAGE, LINEAGE_TAG } from '@hivemind/contracts'
 import type { ResourceRow, WriteOptions } from '@hivemind/role'
-import { closeMonths } from '../spending-history.ts'
 import { type Marks, poolMarks, withMarks } from '../marks.ts'
 import { MACHINES, type MachineDefinition, type MachineRow, wasCreated } from '../pool.ts'
 import { countMachine, type Ledger, ledger } from '../spending.ts'
+import { closeMonths } from '../spending-history.ts'
 import { type FleetContext, SPENDING_KIND, SPENDING_NAME } from '../view.ts'
 
 type StateChange = Pick<MachineDefinition, 'state' | 'reason'> &

@@ -10,7 +10,7 @@
  * refuses a plan that has overlooked one. Release 0.1.4 skips headers and parts.
  */
 import type { ResourceRow, RoleFact, StateChanges } from '@hivemind/role'
-import { MONTH_PATTERN, monthOf, MONTHS_KEPT, oldestKeptMonth, pastMonths, previousMonth } from '@hivemind/system'
+import { MONTH_PATTERN, MONTHS_KEPT, monthOf, oldestKeptMonth, pastMonths, previousMonth } from '@hivemind/system'
 import * as z from 'zod'
 import { removalOf, USAGE_KIND, writeOf } from './usage-log.ts'
 

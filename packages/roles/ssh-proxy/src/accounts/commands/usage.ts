@@ -1,6 +1,6 @@
 /** `hivemind user usage`: the traffic of users in the period of their quota, or in a calendar month. */
 import { type Ask, type CommandInput, defineAsk, notFound, steadyNow } from '@hivemind/role'
-import { addMonths, formatDecimalSize, MONTH_PATTERN, monthOf, MONTHS_KEPT, previousMonth } from '@hivemind/system'
+import { addMonths, formatDecimalSize, MONTH_PATTERN, MONTHS_KEPT, monthOf, previousMonth } from '@hivemind/system'
 import * as z from 'zod'
 import { oldestSingleDay } from '../../shared/accounting.ts'
 import { bytesIn, parseQuota, periodAt } from '../../shared/quota.ts'
