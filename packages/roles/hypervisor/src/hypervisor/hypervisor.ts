@@ -30,7 +30,8 @@ import { guestMetrics, replicaMetrics } from './metrics.ts'
 import { remainingGuests, saveSettings, shutDownReplicas } from './power/shut-down.ts'
 import { driverProblems, fullStorageProblems, hypervisorProblems } from './problems.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
-import type { View } from './view.ts'
+import { type Source, sourceOf } from './transfer/sources.ts'
+import type { OtherNode, View } from './view.ts'
 import { keepReservations } from './volumes/file-system.ts'
 import { Journal } from './volumes/standby-record.ts'
 
@@ -57,6 +58,7 @@ export class Hypervisor {
     directory: () => join(this.#storages.directory, 'images'),
     images: () => [...this.#context.view.images, ...keptImages(this.#guests?.all ?? [])],
     others: () => this.#context.view.others,
+    isBehindNat: () => this.#context.view.observedAddress !== undefined,
     disks: () => this.#storages.names.map(name => this.#storages.open(name).path),
     fetch: async request => await this.#transfer.fetchImage(request),
     log: (level, message) => this.#context.log(level, message),
@@ -72,7 +74,7 @@ export class Hypervisor {
     imageFile: sha256 => this.images.fileOf(sha256),
     imageSources: sha256 => this.#context.view.others
       .filter(({ reachable, images }) => reachable && images.includes(sha256))
-      .flatMap(({ name, port, addresses }) => addresses.slice(0, 1).map(host => ({ name, host, port }))),
+      .flatMap(other => this.#sourceOf(other) ?? []),
     disksOf: copy => this.lookup.disksOf(copy),
     answerStandby: async (...request) => await this.#run?.volumes.answerStandby(...request),
     log: (level, message) => this.#context.log(level, message),
@@ -85,6 +87,7 @@ export class Hypervisor {
   readonly lookup: GuestLookup = new GuestLookup({
     context: () => this.#context,
     guests: () => this.#guests,
+    sourceOf: other => this.#sourceOf(other),
     driver: name => this.#drivers.get(name),
     storage: name => this.#storages.open(name),
     changed: () => this.#facts.schedule()
@@ -133,6 +136,8 @@ export class Hypervisor {
     volumes.updateBackups(view.backupJobs)
     this.#offer.followView(view, context)
     await this.#networks.update(isNew)
+    this.#serveInTunnel()
+    if (view.others !== context.before?.others) void this.images.fetchFromBehindNat(context.signal)
     this.#facts.schedule()
   }
 
@@ -242,7 +247,17 @@ export class Hypervisor {
   }
 
   #serveFiles ({ view: { addresses: [address] }, config }: HypervisorContext): void {
-    if (address !== undefined) void this.#transfer.serve(address, config.port)
+    if (address !== undefined) void this.#transfer.serve(address, config.port).then(() => this.#serveInTunnel())
+  }
+
+  #serveInTunnel (): void {
+    const { self, view } = this.#context
+    const isBehindNat = view.observedAddress !== undefined
+    this.#transfer.serveInTunnel(isBehindNat ? this.#networks.node.tunnelAddressOf(self.id) : undefined)
+  }
+
+  #sourceOf (other: OtherNode): Source | undefined {
+    return sourceOf(other, this.#context.view, this.#networks.node.tunnelAddressOf(other.id))
   }
 
   get #context (): HypervisorContext { return expectStarted(this.#lastContext) }
@@ -262,6 +277,7 @@ export class Hypervisor {
       storage: name => this.#storages.open(name),
       find: id => this.lookup.find(id),
       clusterLog: logAccess(() => this.#context, () => this.#catchUp.isDone),
+      sourceOf: other => this.#sourceOf(other),
       peerOf: vm => this.lookup.peerOf(vm),
       isCurrent: vm => isCurrent(this.#storages.open(vm.storage), this.#catchUp, this.#context.view),
       isUpgradeFinished: () => this.#context.view.movesFiles,

@@ -24,7 +24,7 @@ import { validRows } from '../shared/selection.ts'
 import { declared, readVm, VM_KIND, type Vm } from '../shared/vm.ts'
 
 /** Another node with the role. */
-export interface OtherNode {
+export interface OtherNode extends Pick<MemberRow, 'observedAddress'> {
   readonly id: string
   readonly name: string
   readonly addresses: readonly string[]
@@ -51,6 +51,8 @@ export interface OrderedSnapshot extends ReleaseSnapshot { readonly id: string }
 export interface View {
   /** The addresses of this node; empty until it is in the log. */
   readonly addresses: readonly string[]
+  /** The address of this node's router, while it is behind NAT. */
+  readonly observedAddress?: string | undefined
   /** All guests of the cluster, in the newest state. */
   readonly vms: ReadonlyMap<string, ResourceRow>
   /** The guests that are on this node, or move to or from it. */
@@ -140,7 +142,7 @@ class ViewTracker implements StateTracker<View> {
     const rest = [...this.#rest.values()].sort((one, other) => one.name < other.name ? -1 : 1)
     const own = this.#members.get(self.id)
     this.#view = {
-      addresses: own === undefined ? [] : addressesOf(own),
+      addresses: own === undefined ? [] : addressesOf(own), observedAddress: own?.observedAddress,
       vms: this.#vms, tracked: this.#view.tracked,
       here,
       net,
@@ -215,6 +217,7 @@ function otherNode (
   return {
     id: member.id, name: member.name, reachable: member.reachable, addresses: addressesOf(member),
     moves: Object.fromEntries(read), port: Number.isInteger(port) ? Number(port) : 0,
+    ...member.observedAddress !== undefined && { observedAddress: member.observedAddress },
     ...Array.isArray(answering) && { answering },
     // With its last tickets, a node that is shut out would go on copying volumes to its standbys.
     images: hashesOf('images'), tickets: member.isShutOut === true ? [] : hashesOf('tickets')

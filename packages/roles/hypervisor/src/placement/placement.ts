@@ -22,6 +22,7 @@ import { FailedMoves } from './guests/failed-moves.ts'
 import { reviseWithGroup } from './guests/group-revisions.ts'
 import { explainRevision, type Revision, targetOf } from './guests/revisions.ts'
 import { guestState } from './guests/state.ts'
+import { UndoneDrains } from './guests/undone-drains.ts'
 import { automaticAdoptions } from './kept/unknown-guests.ts'
 import { stepReplacements } from './replacements/step.ts'
 import { ClusterCapacity } from './scheduler/rank.ts'
@@ -44,6 +45,7 @@ export class Placement {
   readonly #standbys = new StandbyUpkeep()
   readonly fencing = new Fencing()
   readonly #failedMoves = new FailedMoves()
+  readonly #undoneDrains = new UndoneDrains()
   readonly transferSecret = new TransferSecret()
 
   readonly sleep: Sleep<Config, PlacementView> = {
@@ -68,7 +70,7 @@ export class Placement {
     for (const vm of runningFirst(view.vms.values())) {
       // A new container would go to the node of the old volumes, if it did not wait for their switch.
       if (!permits(vm, 'tend') || (!hasNode(vm) && awaitsSwitch(vm, view))) continue
-      const due = reviseWithGroup(vm, view, capacity)
+      const due = reviseWithGroup(vm, view, capacity) ?? this.#undoneDrains.revise(vm, view)
       if (due !== null && yieldsToPromotion(vm, due, view)) continue
       const isDelayed = due?.type === 'begin-move' && leads(vm, view) && uploadDelay(vm, view) !== undefined
       const revision = this.#failedMoves.allow(vm, isDelayed ? null : due, context.again)

@@ -60,7 +60,7 @@ export class MovingNode {
       fileSystem: isOldSender ? undefined : driver.fileSystem?.name
     }
     const node = { transfer: this.transfer, isUpgradeFinished: () => isUpgradeFinished }
-    await fetchChecked(to, driver, { fact: { move: 1 }, host: HOST, port: this.transfer.port }, node, to.signal)
+    await fetchChecked(to, driver, { host: HOST, port: this.transfer.port }, node, to.signal)
   }
 }
 

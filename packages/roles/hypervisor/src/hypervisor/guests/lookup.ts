@@ -15,7 +15,7 @@ import type { DiskCopy } from '../transfer/protocol.ts'
 import type { View } from '../view.ts'
 import type { GuestWorker } from './guest-worker.ts'
 import type { Guests } from './guests.ts'
-import type { MovePeer } from './services.ts'
+import type { BaseServices, MovePeer } from './services.ts'
 import type { UsagePoint } from './usage-meter.ts'
 
 export interface MeasuredGuest {
@@ -38,7 +38,7 @@ export interface ConsoleGuest {
 const HAS_CONSOLE: ReadonlySet<GuestFact['state']> = new Set(['running', 'restarting', 'stopping', 'migrating'])
 
 /** Functions that read the current state of the node. */
-export interface LookupSources {
+export interface LookupSources extends Pick<BaseServices, 'sourceOf'> {
   readonly context: () => Context<Config, View>
   /** Null until the role has started. */
   readonly guests: () => Guests | null
@@ -183,7 +183,7 @@ export class GuestLookup {
     const { self, view } = this.#node.context()
     const other = view.others.find(one => one.id === (vm.parent === self.id ? moveOf(vm)?.to : vm.parent))
     const fact = other?.moves[factName(vm.id)]
-    const [host] = other?.addresses ?? []
-    return other === undefined || fact === undefined || host === undefined ? null : { fact, host, port: other.port }
+    const source = other && this.#node.sourceOf(other)
+    return fact === undefined || source === undefined ? null : { ...source, fact }
   }
 }

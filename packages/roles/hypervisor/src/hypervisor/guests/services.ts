@@ -7,6 +7,8 @@ import type { GuestLink, ImageFile, VolumeFile } from '../driver.ts'
 import type { Storage } from '../os/storages.ts'
 import type { Driver, GuestPlace } from '../own-driver.ts'
 import type { DiskTarget } from '../transfer/protocol.ts'
+import type { Source } from '../transfer/sources.ts'
+import type { OtherNode } from '../view.ts'
 
 /** The log as a node has it now. */
 export interface Log {
@@ -49,6 +51,8 @@ export interface Networks {
 }
 
 export interface Transfer {
+  /** @throws unless files can be fetched from that node */
+  readonly probe: (source: Source, signal: AbortSignal) => Promise<void>
   /**
    * Fetch the disks of a guest that is stopped at another node, into an empty directory. Of one that runs there, only
    * the directories beside its disks are fetched.
@@ -59,12 +63,7 @@ export interface Transfer {
 }
 
 /** The other node of a move. */
-export interface MovePeer {
-  readonly fact: MoveFact
-  readonly host: string
-  /** Where it serves files. */
-  readonly port: number
-}
+export interface MovePeer extends Source { readonly fact: MoveFact }
 
 /** What guests ask of the volumes of their node. */
 export interface Volumes {
@@ -101,6 +100,7 @@ export interface BaseServices {
   /** The newest state of a guest in the log; null when it was removed. */
   readonly find: (id: string) => Vm | null
   readonly clusterLog: LogAccess
+  readonly sourceOf: (other: OtherNode) => Source | undefined
   readonly peerOf: (vm: Vm) => MovePeer | null
   /** Whether this node can be sure that no other node has been given the guest's disks. */
   readonly isCurrent: (vm: Vm) => boolean

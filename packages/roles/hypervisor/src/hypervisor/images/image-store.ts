@@ -23,7 +23,9 @@ import { examine } from './formats/examine.ts'
 import { unpackKernel } from './formats/kernel-image.ts'
 import type { Layer, Manifest } from './formats/manifest.ts'
 import { LayerStore, manifestIn } from './layer-store.ts'
-import { type ImageInventory, type ImageNode, imagesToAnnounce, imagesToFetch, unusedImages } from './retention.ts'
+import {
+  type ImageInventory, type ImageNode, imagesToAnnounce, imagesToFetch, isPublic, unusedImages
+} from './retention.ts'
 import type { LayerTools } from './sources/assemble.ts'
 import { type ImageFacts, type Imported, type ImportRequest, importImage } from './sources/import.ts'
 import { SpaceShares, UNCOUNTED } from './space-shares.ts'
@@ -40,6 +42,7 @@ const RECEIPTS_MAX = 16
 export interface ImageStoreOptions {
   readonly self: () => string
   /** Where images are kept; the directory may be missing. */
+  readonly isBehindNat?: () => boolean
   readonly directory: () => string
   /** The images in the log. */
   readonly images: () => readonly Image[]
@@ -172,7 +175,7 @@ export class ImageStore {
 
   /** Fetch the images that too few nodes have, and delete those that are no longer needed. */
   async tend (signal: AbortSignal): Promise<void> {
-    const { disks, log } = this.#node
+    const { disks } = this.#node
     const [directory, here] = [this.#directory, this.#survey()]
     const unused = unusedImages(here)
     const used = unused.length === 0 ? new Set() : usedImages(disks(), unused)
@@ -181,11 +184,27 @@ export class ImageStore {
       else this.#remove(sha256)
     }
     await this.#keepLayers()
+    await this.#fetchLacking(here, signal)
+  }
+
+  /** A public node does not wait for `tend`, because a node behind another router may need the image from it now. */
+  async fetchFromBehindNat (signal: AbortSignal): Promise<void> {
+    if (this.#node.isBehindNat?.() === true || this.#node.others().every(isPublic)) return
+    try { await this.#fetchLacking(this.#survey(), signal) } catch (error) { this.#warnOnce((error as Error).message) }
+  }
+
+  async #fetchLacking (here: ImageInventory, signal: AbortSignal): Promise<void> {
     let problem = ''
-    for (const sha256 of imagesToFetch(here, this.#lacking))
+    for (const sha256 of imagesToFetch(here, this.#lacking)) {
+      if (this.hashes.includes(sha256)) continue // It has arrived meanwhile.
       await this.#fetch(sha256, signal).catch((error: Error) => { problem = error.message })
-    // This runs every minute, so each problem is logged only once.
-    if (problem !== '' && problem !== this.#problem) log('warn', `cannot keep a copy of an image: ${problem}`)
+    }
+    this.#warnOnce(problem)
+  }
+
+  #warnOnce (problem: string): void {
+    if (problem !== '' && problem !== this.#problem)
+      this.#node.log('warn', `cannot keep a copy of an image: ${problem}`)
     this.#problem = problem
   }
 
@@ -214,6 +233,7 @@ export class ImageStore {
     const neededMs = (name: string): number => statSync(join(directory, name), { throwIfNoEntry: false })?.mtimeMs ?? 0
     return {
       self: self(), others: others(), wanted: new Set(images().map(({ sha256 }) => sha256)), nowMs: earliestNow(),
+      isBehindNat: this.#node.isBehindNat?.(),
       present: new Map(this.hashes.map(sha256 => [sha256, neededMs(sha256)]))
     }
   }

@@ -2,7 +2,8 @@
  * Decides which images a node keeps, deletes and fetches, so that two nodes always have each one.
  *
  * Pure. All nodes rank each other for an image in the same order, so they need not agree: a node only deletes its copy
- * when two that come before it have one.
+ * when two that come before it have one. Nodes behind different routers may not reach each other, so a public node
+ * keeps a copy whatever those behind NAT have.
  */
 import { createHash } from 'node:crypto'
 
@@ -16,10 +17,12 @@ export interface ImageNode {
   readonly id: string
   readonly reachable: boolean
   readonly images: readonly string[]
+  readonly observedAddress?: string | undefined
 }
 
 export interface ImageInventory {
   readonly self: string
+  readonly isBehindNat?: boolean | undefined
   /** The other hypervisors. */
   readonly others: readonly ImageNode[]
   /** Hashes of the images in the log. */
@@ -35,11 +38,15 @@ const rank = (sha256: string, node: string): string => createHash('sha256').upda
 const comeBefore = (sha256: string, self: string, nodes: readonly ImageNode[]): number =>
   nodes.filter(({ id }) => rank(sha256, id) < rank(sha256, self)).length
 
+export const isPublic = ({ observedAddress }: ImageNode): boolean => observedAddress === undefined
+
 /** Copies that can be deleted, if no guest on this node needs them. */
-export const unusedImages = ({ self, others, wanted, present, nowMs }: ImageInventory): readonly string[] =>
+export const unusedImages = (
+  { self, isBehindNat, others, wanted, present, nowMs }: ImageInventory
+): readonly string[] =>
   [...present].filter(([, neededMs]) => nowMs - neededMs > UNUSED_MS).map(([sha256]) => sha256).filter(sha256 => {
     const holders = others.filter(({ reachable, images }) => reachable && images.includes(sha256))
-    return !wanted.has(sha256) || comeBefore(sha256, self, holders) >= COPIES
+    return !wanted.has(sha256) || comeBefore(sha256, self, isBehindNat ? holders : holders.filter(isPublic)) >= COPIES
   })
 
 /**
@@ -57,19 +64,21 @@ export const imagesToAnnounce = ({ wanted, present }: ImageInventory, countMax: 
  * @param lacking - since when there were too few of each, in milliseconds since 1970; changed by this function
  */
 export function imagesToFetch (
-  { self, others, wanted, present, nowMs }: ImageInventory, lacking: Map<string, number>
+  { self, isBehindNat, others, wanted, present, nowMs }: ImageInventory, lacking: Map<string, number>
 ): readonly string[] {
   const reachable = others.filter(one => one.reachable)
   return [...wanted].filter(sha256 => {
     const holders = reachable.filter(({ images }) => images.includes(sha256))
-    const isLacking = !present.has(sha256) && holders.length > 0 && holders.length < COPIES
+    const needsPublicCopy = !isBehindNat && !holders.some(isPublic)
+    const isLacking = !present.has(sha256) && holders.length > 0 && (holders.length < COPIES || needsPublicCopy)
     if (!isLacking) {
       lacking.delete(sha256)
       return false
     }
     const sinceMs = lacking.get(sha256) ?? nowMs
     lacking.set(sha256, sinceMs)
-    const turn = comeBefore(sha256, self, reachable.filter(one => !holders.includes(one)))
+    const candidates = reachable.filter(one => needsPublicCopy ? isPublic(one) : !holders.includes(one))
+    const turn = comeBefore(sha256, self, candidates)
     return nowMs - sinceMs >= turn * TURN_MS
   })
 }

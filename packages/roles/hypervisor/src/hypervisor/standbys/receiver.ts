@@ -8,7 +8,8 @@ import type { NodeServices } from '../guests/services.ts'
 import { withFileLock, withFileLocks } from '../os/file-lock.ts'
 import { Waker } from '../os/waker.ts'
 import type { DiskPlace } from '../own-driver.ts'
-import type { PeerTransfer, Source } from '../transfer/peer-transfer.ts'
+import type { PeerTransfer } from '../transfer/peer-transfer.ts'
+import type { Source } from '../transfer/sources.ts'
 import { requestPath, ticketHash } from '../transfer/standby-protocol.ts'
 import type { OtherNode } from '../view.ts'
 import { volumeFile } from '../volumes/driver.ts'
@@ -22,6 +23,7 @@ export interface ReceiverOptions extends Pick<NodeServices, 'self' | 'find' | 'i
   readonly journal: Journal
   readonly guests: Pick<Guests, 'get'>
   readonly others: () => readonly OtherNode[]
+  readonly sourceOf: NodeServices['sourceOf']
   readonly transfer: Pick<PeerTransfer, 'connectStandby'>
 }
 
@@ -162,10 +164,10 @@ export class Receiver {
     const volume = this.#node.find(first === undefined ? '' : linkOf(first).id)
     if (volume === null) throw new Error('its volume is gone')
     const node = this.#node.others().find(({ id }) => id === volume.parent)
-    const [host] = node?.addresses ?? []
-    if (node?.reachable !== true || host === undefined || node.port === 0)
+    const source = node && this.#node.sourceOf(node)
+    if (node?.reachable !== true || source === undefined || node.port === 0)
       throw new Error('the node of its volume is unreachable')
-    return { ...node, host }
+    return { ...node, ...source }
   }
 
   #ticketFor (sender: string): string {

@@ -50,6 +50,11 @@ export class FileClient {
 
   close (): void { this.#agent.destroy() }
 
+  /** @throws unless the other node answers. It serves nothing at this path, but a refusal proves route and key too */
+  async probe (): Promise<void> {
+    await this.#open('/', {}).catch((error: Error) => { if (!(error instanceof RefusedError)) throw error })
+  }
+
   async json<Schema extends z.ZodType> (path: string, schema: Schema): Promise<z.output<Schema>> {
     return schema.parse(JSON.parse((await this.retry(async () => await this.#read(path, {}, false))).toString()))
   }

@@ -11,10 +11,8 @@ import { fetchDisks } from './disks.ts'
 import { FileClient, fetchFile } from './file-client.ts'
 import { makeFileServer, type ServedFiles } from './file-server.ts'
 import { type DiskTarget, deriveKey, diskUrlPath, imagePath } from './protocol.ts'
+import type { Source } from './sources.ts'
 import { STALL_MS } from './standby-protocol.ts'
-
-/** A hypervisor that serves files. */
-export interface Source { readonly name: string, readonly host: string, readonly port: number }
 
 export interface ImageRequest {
   readonly sha256: string
@@ -41,6 +39,7 @@ export interface PeerTransferOptions extends ServedFiles {
 const SERVER_PURPOSE = 'files'
 /** Further fetches wait, so that the running ones end sooner. */
 const FETCHES_MAX = 4
+const PROBE_MS = 10_000
 
 export class PeerTransfer {
   readonly #node: PeerTransferOptions
@@ -48,6 +47,7 @@ export class PeerTransfer {
   #server: Server | null = null
   /** Where the server listens, or tries to. */
   #wanted = ''
+  #inTunnel: { readonly address: string, readonly server: Server } | null = null
   #key: Buffer | null = null
   #problem = ''
 
@@ -76,6 +76,21 @@ export class PeerTransfer {
     }
   }
 
+  /** Also serve at this node's address in the tunnel, under the port that `serve` has got. Undefined ends that. */
+  serveInTunnel (address: string | undefined): void {
+    if (address === this.#inTunnel?.address) return
+    closeServer(this.#inTunnel?.server)
+    this.#inTunnel = null
+    const bound = this.#server?.address() as AddressInfo | undefined
+    if (address === undefined || bound === undefined || bound.address === '::') return
+    const server = makeFileServer(this.#node, () => this.#key)
+    this.#inTunnel = { address, server }
+    server.listen({ port: bound.port, host: address }).on('error', error => {
+      if (this.#inTunnel?.server === server) this.serveInTunnel(undefined) // The next call tries again.
+      this.#warnOnce(error)
+    })
+  }
+
   /** Derive the key of the server again, because the secret may have changed. */
   async refreshKey (): Promise<void> {
     if (this.#server !== null) this.#key = await this.keyFor(SERVER_PURPOSE).catch(() => this.#key)
@@ -83,9 +98,21 @@ export class PeerTransfer {
 
   close (): void {
     this.#wanted = ''
-    this.#server?.close()
-    this.#server?.closeAllConnections()
+    this.serveInTunnel(undefined)
+    closeServer(this.#server)
     this.#server = null
+  }
+
+  /** @throws unless the source answers. Where packets vanish, a fetch with its retries takes a minute to find that */
+  async probe (source: Source, signal: AbortSignal): Promise<void> {
+    const { name, port, isBehindNat } = source
+    if (port === 0) throw new Error(`${name} does not serve its disks yet`)
+    const client = new FileClient(source, await this.keyFor(SERVER_PURPOSE), signal, PROBE_MS)
+    try { await client.probe() } catch (error) {
+      signal.throwIfAborted()
+      const path = isBehindNat ? ', which is behind NAT, through the tunnel' : ` at TCP port ${port}`
+      throw new Error(`cannot fetch from ${name}${path}: ${(error as Error).message}`, { cause: error })
+    } finally { client.close() }
   }
 
   /**
@@ -96,9 +123,14 @@ export class PeerTransfer {
   async fetchImage ({ sha256, partOf = [sha256], path, signal, progress }: ImageRequest): Promise<void> {
     const sources = new Map(partOf.flatMap(image => this.#node.imageSources(image)).map(one => [one.name, one]))
     // The order is random, so that not all nodes ask the same one.
-    await fetchFromAny([...sources.values()].sort(() => Math.random() - 0.5), {
-      fetchFrom: async source => await this.#fetch(source, signal, async client =>
-        await fetchFile(client, imagePath(sha256), { path, sha256, progress })),
+    const shuffled = [...sources.values()].sort(() => Math.random() - 0.5)
+    const { direct = [], hidden = [] } = Object.groupBy(shuffled, one => one.isBehindNat ? 'hidden' : 'direct')
+    await fetchFromAny([...direct, ...hidden], {
+      fetchFrom: async source => {
+        if (source.isBehindNat) await this.probe(source, signal)
+        await this.#fetch(source, signal, async client =>
+          await fetchFile(client, imagePath(sha256), { path, sha256, progress }))
+      },
       describeFailure ({ name }, { message }) {
         signal.throwIfAborted()
         return `${name}: ${message}`
@@ -116,6 +148,7 @@ export class PeerTransfer {
 
   /** A standby does not queue behind images and moves, because it would fall behind. Close the client afterwards. */
   async connectStandby (source: Source, signal: AbortSignal): Promise<FileClient> {
+    if (source.isBehindNat) await this.probe(source, signal)
     return new FileClient(source, await this.keyFor(SERVER_PURPOSE), signal, STALL_MS)
   }
 
@@ -142,6 +175,11 @@ export class PeerTransfer {
     if (problem !== this.#problem) this.#node.log('warn', problem)
     this.#problem = problem
   }
+}
+
+function closeServer (server: Server | null | undefined): void {
+  server?.close()
+  server?.closeAllConnections()
 }
 
 async function listen (server: Server, address: string, port: number): Promise<void> {

@@ -2,7 +2,7 @@
  * The kinds of replicas that `placement` tells apart, and the guards that protect replicas from `vm` commands. The
  * deployer creates, starts and removes replicas; `placement` gives them their nodes. Pure.
  */
-import { isJob, isReplica, type Vm } from '../../shared/vm.ts'
+import { isGuest, isJob, isQemuMachine, isReplica, type Vm } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 import { groupOf } from './groups.ts'
 
@@ -18,6 +18,9 @@ export const isGlobal = (vm: Vm): boolean => isReplica(vm) && vm.replica.runtime
 
 /** Whether a guest is meant to keep running, unlike a job or a stopped guest. */
 export const isService = (vm: Vm): boolean => vm.wanted === 'running' && !isJob(vm)
+
+/** QEMU moves a machine while it runs, and a replaceable replica serves until its successor does. */
+export const stopsToMove = (vm: Vm): boolean => isGuest(vm) && isService(vm) && !isReplaceable(vm) && !isQemuMachine(vm)
 
 /** Whether a job runs or is about to start. It must not move, because that would end it early. */
 export const isPendingJob = (vm: Vm): boolean => isJob(vm) && (vm.wanted === 'running' || vm.run === 0)

@@ -7,7 +7,7 @@ import { groupOf, leads } from '../cluster/groups.ts'
 import { allKept } from '../cluster/kept-disks.ts'
 import { currentFact, isReachable } from '../cluster/nodes.ts'
 import { uploadDelay } from '../cluster/release-snapshots.ts'
-import { isGlobal, isPendingJob, isReplaceable } from '../cluster/replicas.ts'
+import { isGlobal, isPendingJob, isReplaceable, stopsToMove } from '../cluster/replicas.ts'
 import { isReadyToLeave } from '../guests/revisions.ts'
 import { hasStarted } from '../guests/state.ts'
 import { ClusterCapacity } from '../scheduler/rank.ts'
@@ -16,7 +16,7 @@ import { standbyGroupOf, standbyGroups } from '../standbys/groups.ts'
 import { candidatesFor } from '../standbys/nodes.ts'
 import { leavesByStandby } from '../standbys/promotion.ts'
 import type { PlacementView } from '../view.ts'
-import { interruptions, serviceTitle, stopsToMove } from './moves.ts'
+import { interruptions, serviceTitle } from './moves.ts'
 
 interface Obstacle { readonly name: string, readonly reason: string }
 

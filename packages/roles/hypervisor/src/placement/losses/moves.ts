@@ -1,15 +1,12 @@
 /** What a drain, a move or a promotion takes away. Each line completes "this ...". Pure. */
 import { portText } from '../../shared/exposure.ts'
-import { declared, isGuest, isQemuMachine, type Vm } from '../../shared/vm.ts'
+import { declared, type Vm } from '../../shared/vm.ts'
 import { unsavedSnapshots } from '../cluster/release-snapshots.ts'
-import { isReplaceable, isService } from '../cluster/replicas.ts'
+import { isService, stopsToMove } from '../cluster/replicas.ts'
 import type { PlacementView } from '../view.ts'
 
 export const serviceTitle = ({ name, replica }: Vm): string =>
   replica === undefined ? `the guest ${name}` : `the service ${replica.service} of ${replica.application}`
-
-/** QEMU moves a machine while it runs, and a replaceable replica serves until its successor does. */
-export const stopsToMove = (vm: Vm): boolean => isGuest(vm) && isService(vm) && !isReplaceable(vm) && !isQemuMachine(vm)
 
 /** What the clients of these guests lose when the guests leave their node. */
 export const interruptions = (vms: readonly Vm[], { hosts }: PlacementView): readonly string[] =>

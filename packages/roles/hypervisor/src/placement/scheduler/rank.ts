@@ -14,6 +14,7 @@ import type { Host, PlacementView } from '../view.ts'
 import { Connectivity } from './connectivity.ts'
 import { architectureRefusals, canUseImage, groupRefusals, networkRefusals, refusalsOf } from './feasibility.ts'
 import { cpusOf, diskMiB, type NodeCapacity, type Scorer, scoreNode } from './scoring.ts'
+import { moveRefusals } from './transfers.ts'
 
 /** A reason names only so many nodes, so that it fits into an error message. */
 const NAMES_SHOWN = 4
@@ -215,6 +216,7 @@ export class ClusterCapacity {
     const capacity = this.#capacityOf(host, vm)
     const byResources = (one: Declared): readonly string[] => [
       ...architectureRefusals(one, this.#images.get(one.image), host),
+      ...moveRefusals(one, host, { hosts: this.#hosts }),
       ...networkRefusals(one, host, this.#of(id).publishing, this.#networks),
       ...this.#connectivity.refusals(one, host)
     ]

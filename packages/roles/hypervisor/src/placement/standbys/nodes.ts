@@ -6,6 +6,7 @@ import { isService } from '../cluster/replicas.ts'
 import { matchesTags } from '../scheduler/feasibility.ts'
 import type { RankedNode } from '../scheduler/rank.ts'
 import { capacityOf } from '../scheduler/scorers.ts'
+import { fetchRefusal } from '../scheduler/transfers.ts'
 import type { Host, PlacementView } from '../view.ts'
 import type { StandbyGroup } from './groups.ts'
 
@@ -63,8 +64,10 @@ export function candidatesFor (group: StandbyGroup, view: PlacementView): Candid
     return rankAlone(withChange(vm, { disks, cpus: 0, memoryMiB: 0 }), view)
   })
   const [refusals, unfitness] = [refusalsIn(ranks), unfitnessFor(group, view)]
-  const refusalOf = ({ id, offer }: Host): string | undefined =>
-    volumes.some(({ storage }) => offer?.storages[storage]?.shared) ? 'its storage is shared' : refusals.get(id)
+  const refusalOf = (host: Host): string | undefined =>
+    volumes.some(({ storage }) => host.offer?.storages[storage]?.shared)
+      ? 'its storage is shared'
+      : refusals.get(host.id) ?? fetchRefusal(host, group.node, view)
   const zone = view.hosts.get(group.node)?.tags['zone']
   const drawbacks = (host: Host): number => 2 * unfitness(host) + Number(host.tags['zone'] === zone)
   const others = [...new Set(ranks.flatMap(({ id }) => id === group.node ? [] : view.hosts.get(id) ?? []))]

@@ -12,6 +12,7 @@ import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { definedFields, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
 import { groupOf } from '../cluster/groups.ts'
 import { affectsNode, type Revision } from '../guests/revisions.ts'
+import { fetchRefusal } from '../scheduler/transfers.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { changeOf } from '../writes.ts'
 import { type StandbyGroup, setsOf, standbyAt, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
@@ -101,6 +102,7 @@ export function leavesByStandby (group: StandbyGroup, view: PlacementView): bool
   if (sites.some(({ standbys }) => standbys.some(({ problem }) => problem !== ''))) return false
   const refusals = serviceRefusals(group, view)
   return sites.some(site => site.host.reachable && !site.host.isDraining && !refusals.has(site.host.id) &&
+    fetchRefusal(site.host, node, view) === undefined &&
     (site.receivedAt !== null || transferFailure(site, view) === ''))
 }
 

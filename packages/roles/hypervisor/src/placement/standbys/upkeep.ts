@@ -18,6 +18,7 @@ import { sizeOf, volumeDefinition } from '../../shared/volume.ts'
 import { currentFact, isDeparting, isOff, isReachable, withRealSize } from '../cluster/nodes.ts'
 import { unsavedSnapshots } from '../cluster/release-snapshots.ts'
 import { isPendingJob } from '../cluster/replicas.ts'
+import { fetchRefusal } from '../scheduler/transfers.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { type Write, Writes } from '../writes.ts'
 import {
@@ -30,6 +31,8 @@ import { leavesByStandby, promotionOf, promotionOrder } from './promotion.ts'
 const GRACE_MS = {
   /** A reboot or a rollout is no reason for a full copy. */
   unreachable: 300_000, crowded: 300_000,
+  /** A tunnel is back within a minute after a router has got a new address. */
+  separated: 90_000,
   /** After a switch, the containers that tell which volumes run together are missing for a moment. */
   unused: 15_000,
   damaged: 60_000, orphaned: 60_000,
@@ -139,6 +142,7 @@ class UpkeepStep {
     const unfitness = unfitnessFor(group, this.#view)
     const elsewhere = sites.filter(({ host }) => host.id !== node)
     const usable = elsewhere.filter(({ host }) => !isDeparting(host) && !this.#isDead(host))
+      .filter(({ host }) => !fetchRefusal(host, node, this.#view) || !this.#hasLasted('separated', `${id} ${host.id}`))
     const [fit] = usable.filter(({ host }) => !isForbidden(host, group, this.#view))
       .filter(({ host }) => unfitness(host) === 0 || !this.#hasLasted('crowded', `${id} ${host.id}`))
     if (fit !== undefined || this.#hasPlaced) return fit

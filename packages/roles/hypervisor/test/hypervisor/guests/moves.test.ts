@@ -81,7 +81,7 @@ t.test('a guest begins to move when its snapshot is complete', async t => {
 
 /** @param started - what the other node says of a guest that runs. @returns the steps of the next node */
 async function arrive (
-  action: 'receive' | 'fetch', definition: Record<string, unknown>, started: object = {}, isLive = true
+  action: 'prepare' | 'receive' | 'fetch', definition: Record<string, unknown>, started: object = {}, isLive = true
 ): Promise<readonly string[]> {
   const steps: string[] = []
   const step = (name: string) => async () => { steps.push(name) }
@@ -91,7 +91,7 @@ async function arrive (
     self: 'B', peerOf: () => ({ fact, host: '127.0.0.1', port: 1 }),
     storage: () => ({ path: directory, isShared: false }),
     volumes: { find: () => { throw new Error('there are no volumes') } },
-    transfer: { fetchDisks: step('fetch'), keyFor: async () => Buffer.alloc(32) }
+    transfer: { probe: step('probe'), fetchDisks: step('fetch'), keyFor: async () => Buffer.alloc(32) }
   } as unknown as NodeServices
   const driver = {
     stop: step('stop'), deprovision: step('wipe'), define: step('define'), provision: step('install'),
@@ -103,6 +103,11 @@ async function arrive (
   await mover.run(action, { vm: restoreVm('V3', 'db', definition), disks, directory }, driver)
   return steps
 }
+
+t.test('the next node proves its path to the disks while it prepares, unless it takes none', async t => {
+  t.same(await arrive('prepare', {}), ['probe'])
+  t.same(await arrive('prepare', replicaOf({ rights: { privileged: true } })), [])
+})
 
 t.test('the next node has the snapshots of a guest before it receives its disks', async t => {
   t.same(await arrive('receive', {}), ['stop', 'wipe', 'fetch', 'define', 'receive'])
@@ -116,7 +121,7 @@ t.test('the other node brings a running guest into no other network, and offers 
 })
 
 t.test('a replica with rights on its node takes no files of the other node', async t => {
-  t.same(await arrive('fetch', replicaOf({ rights: { capAdd: [] } })), ['stop', 'wipe', 'fetch'])
+  t.same(await arrive('fetch', replicaOf({ rights: { capAdd: [] } })), ['probe', 'stop', 'wipe', 'fetch'])
   for (const rights of [{ privileged: true }, { hostPaths: [{ source: '/srv', path: '/srv', readOnly: true }] }])
     t.same(await arrive('fetch', replicaOf({ rights })), ['stop', 'wipe', 'install'])
 })

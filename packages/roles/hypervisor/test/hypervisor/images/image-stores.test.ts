@@ -186,3 +186,13 @@ void t.test('a node keeps its copy of an image while the other copies cannot be 
   t.equal(deleting(true).length, 2)
   t.same(deleting(false), [])
 })
+
+void t.test('a public node fetches at once and keeps an image that only nodes behind NAT have', async t => {
+  const others = [...'bcdefgh'].map(id => ({ id, reachable: true, images: id < 'f' ? ['I'] : [], observedAddress: id }))
+  for (const self of 'wxyz') {
+    const here = { self, others, wanted: new Set(['I']), present: new Map(), nowMs: 10 * DAY_MS }
+    t.strictSame(imagesToFetch(here, new Map()), ['I'])
+    t.strictSame(imagesToFetch({ ...here, isBehindNat: true }, new Map()), [])
+    t.strictSame(unusedImages({ ...here, present: new Map([['I', 0]]) }), [])
+  }
+})

@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { PeerTransfer, type PeerTransferOptions } from '../../../src/hypervisor/transfer/peer-transfer.ts'
 import { fileMap, imagePath } from '../../../src/hypervisor/transfer/protocol.ts'
+import { sourceOf } from '../../../src/hypervisor/transfer/sources.ts'
 import { restoreVm } from '../../../src/shared/vm.ts'
 
 const MIB = 1_048_576
@@ -193,4 +194,31 @@ t.test('a fetch that has begun with a replaced key goes on with the new one', as
   const path = join(directory, 'next', 'rekeyed')
   await fetching.fetchImage({ sha256, path, signal })
   t.ok(readFileSync(path).equals(imageData))
+})
+
+t.test('only a node behind another router is dialled through the tunnel', async t => {
+  const rows = [
+    [undefined, undefined, 'advertised'], ['home', undefined, 'advertised'], ['home', 'home', 'advertised'],
+    [undefined, 'home', 'tunnel'], ['office', 'home', 'tunnel']
+  ] as const
+  for (const [own, observedAddress, host] of rows) {
+    const other = { name: 'b', port: 1, addresses: ['advertised'], ...observedAddress && { observedAddress } }
+    t.equal(sourceOf(other, { observedAddress: own }, 'tunnel')?.host, host, `${own} to ${observedAddress}`)
+  }
+})
+
+t.test('a probe needs an answer with the key of the hypervisors', async t => {
+  const address = { name: 'a', host: HOST, port: source.port }
+  await t.resolves(next.probe(address, signal))
+  const stranger = transfer('B', { secret: async () => Buffer.from('other') })
+  await t.rejects(stranger.probe(address, signal), { message: /^cannot fetch from a at TCP port \d+: / })
+})
+
+t.test('a node serves at its present address in the tunnel', async t => {
+  const probe = (host: string) => next.probe({ name: 'a', host, port: source.port, isBehindNat: true }, signal)
+  source.serveInTunnel('127.0.0.2')
+  await t.resolves(probe('127.0.0.2'))
+  source.serveInTunnel('127.0.0.3')
+  await t.resolves(probe('127.0.0.3'))
+  await t.rejects(probe('127.0.0.2'), { message: /^cannot fetch from a, which is behind NAT, through the tunnel: / })
 })

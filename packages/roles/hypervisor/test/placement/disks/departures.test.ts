@@ -1,6 +1,7 @@
 /** What a drain, a move and a removal say first, and what a drain waits for. */
 import { APPLICATION_TAG } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
+import { WIREGUARD_FEATURE } from '../../../src/shared/exposure.ts'
 import { factName } from '../../../src/shared/facts.ts'
 import { Cluster } from '../placement-cluster.ts'
 
@@ -101,3 +102,44 @@ t.test('the removal of a volume names its application only while that is deploye
   cluster.snapshot('taken')
   t.match(await lossesAsShop(), [/^takes the volume data from the deployed application shop/, DROPS])
 })
+
+t.test('nothing leaves a node behind NAT for one that cannot fetch its disks', async t => {
+  const cluster = await running(t)
+  const offer = { features: [WIREGUARD_FEATURE] }
+  Object.assign(cluster.offers, { b: offer, c: offer })
+  Object.assign(cluster.nodes[2] ?? {}, { observedAddress: '203.0.113.3' })
+  await settle(cluster, { observedAddress: '203.0.113.2', isDraining: true })
+  const reason = 'a: it cannot fetch data from b: b is behind NAT, and a lacks the package wireguard-tools; ' +
+    'c: it cannot fetch data from b: b and c are behind NAT, and no tunnel between them works yet'
+  const stranded = ['db', 'machine'].map(name => ({ name, reason }))
+  t.same(await forecastOf(cluster), { stranded, delayed: [], interrupted: [], losses: [] })
+  t.match(JSON.stringify(await cluster.role.problems()), `it cannot leave b: ${reason}`)
+  t.same(onB(cluster), ['db', 'machine', 'volume.data'])
+  cluster.offers['a'] = offer
+  await settle(cluster)
+  t.same(cluster.rows.map(({ parent }) => parent), ['a', 'a', 'a'])
+})
+
+t.test('a running machine needs a path to a node behind NAT, which fetches other disks without one', async t => {
+  const cluster = await running(t)
+  Object.assign(cluster.nodes[2] ?? {}, { observedAddress: '203.0.113.3' })
+  await settle(cluster)
+  await t.rejects(cluster.run('migrate', { names: ['machine'], to: 'c' }), { message: /b cannot send it a .* NAT/ })
+  await cluster.run('migrate', { names: ['db'], to: 'c' })
+  t.equal(cluster.vm('db').parent, 'c')
+})
+
+for (const isOrdered of [false, true]) {
+  t.test(`undoing a drain ${isOrdered ? 'keeps a move from before it' : 'cancels its unfinished move'}`, async t => {
+    const cluster = await running(t)
+    const copying = { [factName(cluster.vm('volume.data').id)]: { state: 'migrating' } }
+    Object.assign(cluster.more, { a: copying, c: copying })
+    const moving = (): boolean[] => ['db', 'volume.data'].map(name => cluster.vm(name).moveTo !== '')
+    if (isOrdered) await cluster.run('migrate', { names: ['db'], detach: true })
+    await settle(cluster)
+    await settle(cluster, { isDraining: true })
+    t.same(moving(), [true, true])
+    await settle(cluster, { isDraining: false })
+    t.same(moving(), [isOrdered, isOrdered])
+  })
+}

@@ -238,3 +238,13 @@ t.test('the forecast of a drain needs no space for a switchover, and names stand
   t.match(await cluster.role.ask('drain-forecast', { node: 'b' }), { stranded: { length: 0 }, interrupted: ['db'] })
   t.match(await cluster.role.ask('drain-forecast', { node: 'c' }), { stranded: { length: 2, 0: { name: /standby/ } } })
 })
+
+t.test('a standby that NAT separates from its volume is neither switched to nor chosen', async t => {
+  const cluster = await running(t)
+  cluster.set('b', { observedAddress: '203.0.113.2' })
+  await cluster.role.settled()
+  const reason = /it cannot fetch data from b: b is behind NAT/
+  await t.rejects(cluster.role.ask('volume-promote', { name: 'data' }), { message: reason })
+  t.match(await cluster.role.ask('drain-forecast', { node: 'b' }), { stranded: [{ name: 'db', reason }] })
+  t.match(await cluster.role.ask('drain-forecast', { node: 'c' }), { stranded: [{ name: /standby/, reason }] })
+})

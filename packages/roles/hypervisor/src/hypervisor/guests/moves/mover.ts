@@ -117,9 +117,10 @@ export class Mover {
     } finally { this.#current = null }
   }
 
-  async #getReady (place: GuestPlace, driver: Driver, { peer: { fact }, signal, say }: Work): Promise<void> {
-    const { vm } = place
+  async #getReady (place: GuestPlace, driver: Driver, { peer, signal, say }: Work): Promise<void> {
+    const [{ vm }, { fact }] = [place, peer]
     const { bytes = 0, image } = fact.needs ?? {}
+    if (!this.#isShared(vm) && !leavesFilesBehind(vm)) await this.#node.transfer.probe(peer, signal)
     if (image !== undefined) await this.#node.images.get(image, signal, say)
     // In a live migration, the next step connects the networks that the guest was started with.
     if (vm.wanted === 'running' && fact.source !== 'running') {
@@ -169,6 +170,8 @@ export class Mover {
       await driver.provision({ ...await this.#prepare(place, driver), signal })
       return this.#file.write(vm, { install })
     }
+    // If the path has broken since the preparation, this fails soon enough for `MoveFailures` to give the move up.
+    await this.#node.transfer.probe(peer, signal)
     const isBegun = before?.copy === 'files' && isCopyForMove(vm, { install: before.copied, origin: before.origin })
     if (!isBegun) {
       await this.#clear(place, driver, 'files')
@@ -264,7 +267,7 @@ function checkEmpty ({ vm: { storage }, disks }: GuestPlace): void {
 
 /** @throws {MoveRefusedError} for disks that could lead to files of this node */
 export async function fetchChecked (
-  place: GuestPlace, driver: Driver, { host, port }: MovePeer,
+  place: GuestPlace, driver: Driver, { host, port }: Pick<MovePeer, 'host' | 'port'>,
   node: Pick<NodeServices, 'transfer' | 'isUpgradeFinished'>, signal: AbortSignal
 ): Promise<void> {
   const fileSystem = driver.fileSystem &&

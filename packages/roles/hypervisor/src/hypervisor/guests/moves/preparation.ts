@@ -1,6 +1,7 @@
 /**
- * Prepares a move before the guest is touched. The source node says what the guest needs. The target fetches the image,
- * checks its space and tries the networks. A guest that cannot move while it runs is shut down only after that.
+ * Prepares a move before the guest is touched. The source node says what the guest needs. The target proves that it
+ * reaches the source, fetches the image, checks its space and tries the networks. A guest that cannot move while it
+ * runs is shut down only after that.
  */
 import { statfs } from 'node:fs/promises'
 import { moveOf } from '@hivemind/contracts'

@@ -8,6 +8,7 @@ import { isReachable } from '../../cluster/nodes.ts'
 import { expectNoPendingJob, isService } from '../../cluster/replicas.ts'
 import { guestState, hasStarted } from '../../guests/state.ts'
 import { moveLosses } from '../../losses/moves.ts'
+import { fetchRefusal } from '../../scheduler/transfers.ts'
 import { standbyGroupOf } from '../../standbys/groups.ts'
 import { servicesOf } from '../../standbys/nodes.ts'
 import { lossBeginOf, promotionOf, promotionOrder } from '../../standbys/promotion.ts'
@@ -43,6 +44,8 @@ async function promote (
   const { host, obstacle } = promotion
   const isAway = !isReachable(group.node, view)
   const mode = force || isAway ? 'failover' : 'switchover'
+  const separation = mode === 'switchover' ? fetchRefusal(host, group.node, view) : undefined
+  if (separation !== undefined) throw refusal(`${host.name} would miss the last changes, because ${separation}`)
   if (mode === 'switchover') expectNoPendingJob(volume, view)
   else if (lossless) throw refusal('its last changes would be lost')
   context.announce(...moveLosses([...group.volumes, ...isAway ? [] : group.guests], view))
