@@ -12,7 +12,8 @@ import type { Status } from './routes/monitoring/status.ts'
 import type { Meta } from './schemas/envelope.ts'
 
 export {
-  type AbsentNode, type AbsentNodes, reserveOf, SHARED_TYPES, SPACE_MIN_BYTES, type SupplyKind, sharedProblem
+  type AbsentNode, type AbsentNodes, type LostQuorum, reserveOf, SHARED_TYPES, SPACE_MIN_BYTES, type SupplyKind,
+  sharedProblem
 } from './health/problem-types.ts'
 
 /** Why a cluster is not healthy. */
