@@ -92,19 +92,18 @@ export class NatDiscovery {
   stop (): void { this.#isStopped = true }
 
   async #lead (): Promise<void> {
-    const { kernel: { control }, net } = this.#options
+    const { kernel: { self, control, listen }, net } = this.#options
     for (const known of [this.#checks, this.#fetchedBy])
       for (const id of known.keys()) if (!control.members.has(id)) known.delete(id)
     for (const id of this.#table.keys()) if (!control.members.has(id)) this.#record(id, undefined)
+    // Nobody checks the leader. If it advertises its router by now, its port has been forwarded.
+    if (!mayBeTranslated(this.#table.get(self) ?? '', listen)) this.#record(self, undefined)
     const peers = net.peers().filter(({ id, connected }) => connected && knowsNat(control, id))
     await Promise.all(peers.map(peer => this.#check(peer)))
-    await Promise.all(
-      peers
-        .filter(({ id }) => (this.#fetchedBy.get(id) ?? EMPTY) !== this.#text)
-        .map(async ({ id }) => {
-          if ((await this.#ask(id, 'nat-changed')) !== true) this.#fetchedBy.set(id, 'unknown')
-        })
-    )
+    const outdated = peers.filter(({ id }) => (this.#fetchedBy.get(id) ?? EMPTY) !== this.#text)
+    await Promise.all(outdated.map(async ({ id }) => {
+      if (await this.#ask(id, 'nat-changed') !== true) this.#fetchedBy.set(id, 'unknown')
+    }))
   }
 
   /** @returns null unless this node leads */
@@ -117,11 +116,12 @@ export class NatDiscovery {
     return this.#text
   }
 
-  /** Check a member if that is due. A leader that is behind NAT itself cannot tell how the rest see that member. */
+  /** Check a member if that is due. A leader that is behind NAT itself cannot tell how others see its neighbours. */
   #check ({ id, remoteAddress }: PeerStatus): Promise<void> | undefined {
     const { kernel } = this.#options
     const member = kernel.control.members.get(id)
-    if (member === undefined || remoteAddress === undefined || this.#table.has(kernel.self)) return undefined
+    const isNeighbour = this.#table.has(id) && this.#table.get(id) === this.#table.get(kernel.self)
+    if (member === undefined || remoteAddress === undefined || isNeighbour) return undefined
     const advertised = addressesOf(kernel, member)
     const [addresses, atMs, last] = [`${remoteAddress} ${advertised}`, performance.now(), this.#checks.get(id)]
     if (last?.addresses === addresses && (!this.#table.has(id) || atMs - last.atMs < RECHECK_MS)) return last.done
@@ -138,7 +138,9 @@ export class NatDiscovery {
   }
 
   /**
-   * The member is asked last: its answer shows that the dial has not failed because it is down. @returns null if it is
+   * The member is asked last: its answer shows that the dial has not failed because it is down.
+   *
+   * @returns null if it does not answer
    */
   async #isBehindNat (id: NodeId, observed: string, advertised: readonly string[]): Promise<boolean | null> {
     try {

@@ -18,7 +18,7 @@ export const addressOptions = {
   },
   advertise: {
     kind: 'text', value: 'ADDR',
-    about: 'Address at which other nodes reach this one, as host[:port], if it differs: through a forwarded port. ' +
+    about: 'Address at which other nodes reach this one, as host[:port], such as that of a forwarded port. ' +
       'A host name is allowed.'
   }
 } as const

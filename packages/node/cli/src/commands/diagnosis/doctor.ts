@@ -215,14 +215,9 @@ function memberChecks (status: Status, meta: Meta): CheckRow[] {
 
 function natRow ({ name, observedAddress, source }: Status): CheckRow {
   const found = `this node is behind NAT, seen as ${observedAddress}`
-  return source.mode === 'raft'
-    ? [
-        'NAT',
-        'warning',
-        `${found}, so other voters cannot dial it`,
-        `Let another node vote: hivemind cp remove ${name}.`
-      ]
-    : ['NAT', 'ok', `${found}; it needs no open port`]
+  if (source.mode !== 'raft') return ['NAT', 'ok', `${found}; it needs no open port`]
+  const remedy = `Let another node vote: hivemind cp remove ${name}.`
+  return ['NAT', 'warning', `${found}, so other voters cannot dial it`, remedy]
 }
 
 /** Version, clock, disk and load of the agent. */
