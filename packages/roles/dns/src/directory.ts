@@ -47,6 +47,7 @@ export class Directory implements StateTracker<View> {
   #self = { id: '', name: '' }
   #degraded = false
   #checksGuests = false
+  #hasPublicServer = false
   #view: View = { directory: this }
   #hasChanged = false
   /** What changed since the last commit: ids of members, and the records of static ones by id. */
@@ -167,7 +168,7 @@ export class Directory implements StateTracker<View> {
     // Names that became free come first, since another host may have one of them now.
     const versions = [...this.#changedHosts].flatMap(id => this.#updateHost(id))
       .sort(([, one], [, other]) => Number(one !== null) - Number(other !== null))
-    for (const id of new Set([...this.#changedHosts, ...this.#availability.takeAffected()]))
+    for (const id of new Set([...this.#changedHosts, ...this.#availability.takeAffected(), ...this.#updateServers()]))
       this.#builder.set(id, this.#recordsOfHost(id))
     for (const [id, records] of this.#changedRecords) this.#builder.set(id, records)
     this.#changedHosts.clear()
@@ -177,6 +178,16 @@ export class Directory implements StateTracker<View> {
       minimum: this.#config.ttlSeconds.negative
     }
     return { zones: this.#builder.commit({ soa, minSerial, force }), versions }
+  }
+
+  /** @returns the IDs of the hosts that gain or lose their NS records because of other hosts */
+  #updateServers (): readonly string[] {
+    const servers = [...this.#servers.keys()].flatMap(id => this.#hosts.get(id) ?? [])
+      .filter(({ server, reachable }) => server !== null && reachable)
+    const behindNat = servers.filter(({ observedAddress }) => observedAddress !== undefined)
+    const before = this.#hasPublicServer
+    this.#hasPublicServer = behindNat.length < servers.length
+    return before === this.#hasPublicServer ? [] : behindNat.map(({ id }) => id)
   }
 
   #updateHost (id: string): DirectoryChange['versions'] {
@@ -189,12 +200,13 @@ export class Directory implements StateTracker<View> {
       return gone
     }
     const { services = [], seq = null } = this.#services.get(id) ?? {}
-    const { name } = member
+    const { name, observedAddress } = member
     const guests = this.#guests.get(id) ?? []
     const host: Host = {
       id, name, seq, services: this.#machines.servicesOf(name, services), addresses: addressesOf(member),
       server: this.#servers.get(id)?.server ?? null,
       guests: this.#checksGuests ? this.#logged.credible(id, guests) : guests,
+      ...observedAddress !== undefined && { observedAddress },
       ...member.isDraining === true && { isDraining: true },
       reachable: member.reachable || id === this.#self.id // A client that gets an answer can reach this node.
     }
@@ -206,7 +218,9 @@ export class Directory implements StateTracker<View> {
   #recordsOfHost (id: string): Records | null {
     const host = this.#hosts.get(id)
     if (host === undefined) return null
-    const { sets, problems } = hostRecords(host, this.#apexes, this.#config, this.#availability)
+    // Resolvers outside its network would wait in vain for a name server behind NAT.
+    const listed = this.#hasPublicServer && host.observedAddress !== undefined ? { ...host, server: null } : host
+    const { sets, problems } = hostRecords(listed, this.#apexes, this.#config, this.#availability)
     const { invalidKeys = [] } = this.#services.get(id) ?? {}
     const invalid = invalidKeys.map(key => `${host.name} published an invalid service: ${key}`)
     return { sets, problems: [...invalid, ...problems] }

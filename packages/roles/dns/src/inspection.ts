@@ -4,6 +4,7 @@
  * `checkServers` sends DNS queries to the other name servers of the cluster.
  */
 import { Resolver } from 'node:dns/promises'
+import { separatedByNat } from '@hivemind/contracts'
 import { notFound, withPort } from '@hivemind/role'
 import type { NameServer } from './name-server.ts'
 import { answer } from './queries/answer.ts'
@@ -125,7 +126,9 @@ interface FeedPosition { readonly boot: number, readonly seq: number }
 /** The version of each node's services on every name server, and all problems with records. */
 export async function checkServers (server: NameServer) {
   const { hosts: all, self, degraded, problems } = server.directory
-  const others = all.filter(host => host.server !== null && host.name !== self && host.reachable)
+  const here = all.find(({ name }) => name === self) ?? {}
+  const others = all
+    .filter(host => host.server !== null && host.name !== self && host.reachable && !separatedByNat(here, host))
   const positionsByServer = new Map(await Promise.all(others.map(async other =>
     [other.name, await positionsAt(other, all.slice(0, HOSTS_CHECKED_MAX), server.config.zone)] as const)))
   const hosts = all.map(host => {

@@ -20,6 +20,8 @@ export interface Host {
   readonly addresses: readonly string[]
   readonly reachable: boolean
   readonly isDraining?: boolean
+  /** The address of its router, if it is behind NAT. */
+  readonly observedAddress?: string
   /** Version of its services that is known here; null when it published none. */
   readonly seq: { readonly boot: number, readonly seq: number, readonly at: number } | null
   readonly services: readonly PublishedService[]
