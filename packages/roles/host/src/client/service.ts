@@ -1,11 +1,12 @@
 /** `hivemind service list`, `register` and `deregister`. */
-import type { Client } from '@hivemind/api'
+import type { Client, Role } from '@hivemind/api'
 import { EXIT, HivemindError, parseJson, parseSelector, selects } from '@hivemind/base'
 import { shippedPermission, shippedRoleOf } from '@hivemind/catalogue'
 import { defineCommand, parsedBy, usageError } from '@hivemind/command'
 import { selectorOption } from '@hivemind/command/input'
 import { ageText, emptyText, type Paint, renderTable, showOrWatch, showReply } from '@hivemind/command/output'
 import { askRole, holdersElsewhere } from '@hivemind/command/roles'
+import { separatedByNat } from '@hivemind/contracts'
 import { parseProbe, parseProbeHeaders } from '@hivemind/system'
 import type { Health, Service } from '../service.ts'
 
@@ -167,7 +168,9 @@ export const serviceRegister = defineCommand({
     if (port === undefined) throw usageError('--port is missing', 'Example: --port 8080.')
     const definition = withHeaders(check === undefined ? null : checkFrom(check), options['check-header'])
     const client = await context.client('this-agent')
-    const isShared = name === await balancerService(client)
+    const nginx = await balancerRole(client)
+    const isShared = nginx !== undefined && name === (nginx.config['service'] ?? 'web')
+    const hidden = address === undefined ? await natWarning(client, name, nginx) : null
     const reply = await askRole<Registered>(client, 'host', 'register', {
       name, port, protocol, intervalMs, timeoutMs, rise, fall, check: definition,
       tags: (tags ?? '').split(',').map(tag => tag.trim()).filter(tag => tag !== ''),
@@ -176,6 +179,7 @@ export const serviceRegister = defineCommand({
     showReply(context, reply, () => `${reply.item.replaced ? 'updated' : 'registered'} ${name}, port ${port}`)
     const { dropped = [] } = reply.item
     if (dropped.length > 0) context.progress.hint(`(it dropped ${dropped.join(', ')})`)
+    if (hidden !== null) context.progress.print(hidden)
     if (isShared) {
       context.progress.print(`warning: the balancers also have the name ${name} in DNS, so it leads to them too. ` +
         'Choose another name, or rename them: hivemind role update nginx --set service=NAME')
@@ -184,11 +188,21 @@ export const serviceRegister = defineCommand({
   }
 })
 
-/** The name of the service that the balancers offer; null without them. */
-async function balancerService (client: Client): Promise<unknown> {
+async function balancerRole (client: Client): Promise<Role | undefined> {
   const { items } = await client.call('role-list')
-  const nginx = items.find(({ name, source }) => shippedRoleOf(name, source)?.name === 'nginx')
-  return nginx === undefined ? null : nginx.config['service'] ?? 'web'
+  return items.find(({ name, source }) => shippedRoleOf(name, source)?.name === 'nginx')
+}
+
+/** @returns null unless this node is behind NAT */
+async function natWarning (client: Client, service: string, nginx: Role | undefined): Promise<string | null> {
+  const [{ items }, status] = await Promise.all([client.call('member-list', {}), client.status()])
+  const self = items.find(({ id }) => id === status.id)
+  if (self?.behindNat !== true) return null
+  const holders = new Set(nginx?.holding.map(({ id }) => id))
+  const names = items.filter(member => holders.has(member.id) && separatedByNat(member, self)).map(({ name }) => name)
+  const balancers = names.length === 0 ? '' : ` and balancers (${names.sort().join(', ')})`
+  return `warning: ${self.name} is behind NAT, so clients${balancers} outside its network cannot reach ${service}. ` +
+    "Run it as an application, or forward its port on the router and add the router's --address."
 }
 
 function checkFrom (text: string): CheckDefinition {
