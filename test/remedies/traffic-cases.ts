@@ -40,10 +40,10 @@ const NGINX = casesOf('nginx', [
     make: [`resource create route odd -d ${JSON.stringify(ODD_ROUTE)}`]
   },
   {
-    raises: ['server-errors', 'instance-ejected', 'test-fails'],
+    raises: ['server-errors', 'instance-ejected', 'test-fails', 'instance-behind-nat'],
     compute: () => [
       { errors: { requests: 9, errors: 9, status: 500 } }, { ejected: [{ ...INSTANCE, status: 500 }] },
-      { untested: 'a answers 500' }
+      { untested: 'a answers 500' }, { behindNat: [INSTANCE] }
     ].flatMap(fault => routeProblem({ ...SHOP, ...fault }) ?? [])
   },
   {

@@ -35,6 +35,8 @@ export interface RouteStatus {
   readonly local?: readonly Instance[]
   /** Why instances have not passed its test; empty if all have. */
   readonly untested: string
+  /** The instances that this balancer has never reached, and whose nodes are behind NAT. */
+  readonly behindNat?: readonly Instance[]
   readonly errors: Errors | null
   /** The instances that have failed again after they were ejected, with their last status. */
   readonly ejected: ReadonlyArray<Instance & { readonly status: number }>
@@ -103,7 +105,9 @@ export function routeProblem (status: RouteStatus): Problem | null {
   const { route, closed = null } = status
   if (route.maintenance !== '') return null
   if (closed?.severity === 'critical') return closed
-  return noInstance(status) ?? refusedConnections(status) ?? serverErrors(status) ?? ejections(status) ??
+  const nat = hiddenByNat(status)
+  if (nat !== null && isOutage(status)) return nat
+  return noInstance(status) ?? refusedConnections(status) ?? serverErrors(status) ?? ejections(status) ?? nat ??
     failedTests(status) ?? closed
 }
 
@@ -117,6 +121,12 @@ export const isOutage = (status: RouteStatus): boolean =>
 function mostFail ({ errors: counted }: RouteStatus): boolean {
   const { requests = 0, errors = 0, abandoned = 0 } = counted ?? {}
   return errors + abandoned >= Math.max(ERRORS_MIN, requests * SHARES.critical)
+}
+
+function hiddenByNat (status: RouteStatus): Problem | null {
+  const { route, behindNat: [instance, ...others] = [], isRelieved } = status
+  return instance === undefined ? null : problem('instance-behind-nat', `route/${route.name}`,
+    { instance, more: others.length, isAll: isOutage(status), isRelieved })
 }
 
 function noInstance (status: RouteStatus): Problem | null {

@@ -34,6 +34,7 @@ import { readCounts } from './control/statistics.ts'
 import { FILES } from './files.ts'
 import { InstanceTests } from './instances/instance-tests.ts'
 import { KeptInstances, preferListed } from './instances/kept-instances.ts'
+import { OwnInstances } from './instances/own-instances.ts'
 import { readinessObstacle } from './instances/readiness.ts'
 import { ServerAddresses } from './instances/server-addresses.ts'
 import { TargetGuard } from './instances/target-guard.ts'
@@ -89,6 +90,7 @@ export class WebProxy {
   readonly #handshakes = new Handshakes()
   /** Whether instances may get traffic, and how long they take. */
   readonly tests = new InstanceTests()
+  readonly own = new OwnInstances()
   readonly purges = new CachePurge(async context => await this.send(context))
   readonly admitted = new AdmittedElsewhere()
   readonly clusters = new OtherClusters()
@@ -111,6 +113,7 @@ export class WebProxy {
   async reconcile (view: View, context: ProxyContext): Promise<void> {
     const { config, self } = context
     const program = context.process(PROGRAM)
+    this.own.update(view)
     this.#nginxVersion ||= installedVersion()
     const settings = prepareDirectory(config, self.name, this.#nginxVersion)
     if (!this.#hasStarted) await this.#upkeep.resume(program)
@@ -143,12 +146,12 @@ export class WebProxy {
   /** Why clients are better off at another balancer; empty if this one serves on all its ports. */
   get #outage (): string { return this.#check.failure || this.#https.outage }
 
-  /** A balancer with an outage becomes a standby, so it stays in DNS only if all others have one too. */
-  async #offer ({ config, self, serve }: ProxyContext): Promise<void> {
+  /** A balancer with an outage or behind NAT becomes a standby, so it stays in DNS only if no other is better. */
+  async #offer ({ config, self, serve, view }: ProxyContext): Promise<void> {
     const address = singleAddress(addressOf(config, self.name))
     await serve(config.service, {
-      port: portOf(config), process: PROGRAM, tags: [BALANCER_TAG], yields: true, standby: this.#outage !== '',
-      ...address === null ? {} : { address }
+      port: portOf(config), process: PROGRAM, tags: [BALANCER_TAG], yields: true,
+      standby: this.#outage !== '' || view.isBehindNat, ...address === null ? {} : { address }
     })
   }
 
@@ -193,7 +196,7 @@ export class WebProxy {
   async #load (view: View, context: ProxyContext, prepared: Settings): Promise<void> {
     const pools = this.#servedPools(view)
     const { settings, https, inTheWay } =
-      await this.#listeners.plan(view, context, route => preferListed(route, pools, view))
+      await this.#listeners.plan(view, context, route => this.#streamInstances(route, pools, view))
     const tls = await this.#https.prepare(context, https)
     const routes = [...view.routes, ...view.closed]
     const complete = { ...prepared, ...settings, tls, withBodies: routesWithBodies(view) }
@@ -214,6 +217,10 @@ export class WebProxy {
   /** Follow what changes instances without changing the view: probes, time limits, tests and names of servers. */
   async checkInstances (context: ProxyContext): Promise<void> {
     if (!this.#hasStarted) return
+    if (this.own.isWaiting) {
+      this.own.update(context.view)
+      await this.send(context)
+    }
     if (!this.#kept.isEmpty) {
       await this.#kept.probe()
       await this.send(context)
@@ -259,6 +266,7 @@ export class WebProxy {
           ...one,
           ...view.applications[one.route.id],
           local: view.ownServices,
+          behindNat: this.tests.unreachedBehindNat(one.route, candidates),
           isRelieved: view.isRelieved,
           exchange: this.clusters.exchangeOf(one.route),
           closed: this.guard.problemOf(one.route, view.targetRule)
@@ -307,7 +315,15 @@ export class WebProxy {
   }
 
   #tcpInstances (route: Route, pools: Pools, view: View): readonly Instance[] {
-    return this.#listeners.usable(route, preferListed(route, pools, view))
+    return this.#listeners.usable(route, this.#streamInstances(route, pools, view))
+  }
+
+  /** The instances of a TCP or UDP route need no test, except for those behind NAT. */
+  #streamInstances (route: Route, pools: Pools, view: View): readonly Instance[] {
+    const pool = targetPool(route)
+    const listed = (view.services[pool] ?? [])
+      .filter(({ id, nat }) => nat === undefined || pools[pool]?.some(served => served.id === id))
+    return preferListed(route, pools, { services: this.own.redirect({ [pool]: listed }) })
   }
 
   /** The instances that get traffic, including those that nginx keeps for nodes which have not reported yet. */
@@ -322,7 +338,7 @@ export class WebProxy {
   /** All instances, also those that have not passed their tests. */
   candidatesOf (view: View): Pools {
     const servers = this.#servers.pools(view, endpoint => this.guard.refusal(endpoint, view.targetRule) === null)
-    return { ...this.#kept.pools(view, this.#instances.sent), ...servers }
+    return { ...this.own.redirect(this.#kept.pools(view, this.#instances.sent)), ...servers }
   }
 
   /** The instances that get traffic. */

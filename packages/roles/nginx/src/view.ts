@@ -20,6 +20,7 @@ import { isProxied, type ProxiedTarget, poolNameOf } from './routes/target.ts'
 import type { TargetRule } from './routes/target-rule.ts'
 import { type Certificates, selectCertificates } from './selection/certificates.ts'
 import { isCpuWatched, leavingNodes, scaledServices, spareNodes } from './selection/machines.ts'
+import { type SeparatedOffer, separatedOffers, withoutNamesakes } from './selection/nat.ts'
 import { type Offer, type OwnOffer, selectOffers } from './selection/offers.ts'
 import { type SelectedShadow, selectShadows } from './selection/shadows.ts'
 
@@ -90,6 +91,9 @@ export interface View extends Certificates {
   readonly balancers: ReadonlyArray<{ readonly name: string, readonly reachable: boolean, readonly isOld: boolean }>
   /** Whether this node is drained, and other balancers have its clients. */
   readonly isRelieved?: true
+  /** Whether this node is behind NAT, so that only the clients in its own network reach it. */
+  readonly isBehindNat: boolean
+  readonly separatedOffers: readonly SeparatedOffer[]
   /** Routes without the unique key of their host and path, if this node is the one that claims it. */
   readonly unclaimed: readonly string[]
   readonly shadows: readonly SelectedShadow[]
@@ -133,6 +137,8 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
     canShadow: supportsShadows(state),
     unclaimed: isClaimant(state) ? unclaimed : [],
     targetRule, ...isRelieved(state) && { isRelieved: true },
+    isBehindNat: state.members.some(({ id, isBehindNat }) => id === state.self.id && isBehindNat),
+    separatedOffers: separatedOffers(offers, state.members, balancersOf(state)),
     refusedOffers: refused.filter(({ service }) =>
       routes.some(({ targets: [target] }) => target?.type === 'service' && target.service === service))
   }
@@ -158,7 +164,7 @@ function selectPools (
     const pool = poolNameOf(proxied)
     if (first?.type === 'service') {
       const found = byService.get(first.service)?.filter(({ udp }) => udp === (first.udp === true)) ?? []
-      const all = withoutSuccessors(found, admitting.get(pool), state.self.name)
+      const all = withoutSuccessors(withoutNamesakes(found), admitting.get(pool), state.self.name)
       if (grouped.has(pool)) offered[pool] = all.map(namedInstanceOf)
       const withdrawn = withdrawnOffers(all, routesByPool.get(pool) ?? [], drained, leaving)
       const toInstance = grouped.has(pool) ? namedInstanceOf : instanceOf
@@ -242,9 +248,10 @@ function selectAgents (state: RoleState): View['agents'] {
 const serverOf = (target: ProxiedTarget): readonly Server[] =>
   'host' in target ? [{ host: target.host, port: target.port, ...target.isExempt && { isExempt: true } }] : []
 
-const instanceOf = ({ host, port, node, udp }: Offer): Instance => ({
+const instanceOf = ({ host, port, node, udp, nat }: Offer): Instance => ({
   ...instanceAt(host, port, node),
-  ...(udp && { udp })
+  ...(udp && { udp }),
+  ...(nat && { nat })
 })
 const namedInstanceOf = (offer: Offer): Instance =>
   ({ ...instanceOf(offer), name: offer.name, tags: offer.tags, ...offer.round && { round: offer.round } })
@@ -255,7 +262,7 @@ const balancersOf = ({ members }: RoleState): RoleState['members'] =>
 
 const isRelieved = (state: RoleState): boolean =>
   state.members.some(({ id, isDraining }) => id === state.self.id && isDraining) &&
-  balancersOf(state).some(({ reachable, isDraining }) => reachable && !isDraining)
+  balancersOf(state).some(({ reachable, isDraining, isBehindNat }) => reachable && !isDraining && !isBehindNat)
 
 /** One node claims keys: the first that can be reached and runs the role. */
 const isClaimant = (state: RoleState): boolean =>

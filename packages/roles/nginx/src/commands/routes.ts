@@ -25,6 +25,7 @@ import {
 import { definitionText, type Route, readRoute, settings } from '../routes/route.ts'
 import { addedServers, withChosenTargets } from '../routes/target-rule.ts'
 import { readUsers } from '../secrets/user-files.ts'
+import { natNotes } from '../selection/nat.ts'
 import type { View } from '../view.ts'
 import { historyAsks, lastHours, recentStatistics } from './history.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
@@ -179,7 +180,7 @@ function writes (proxy: WebProxy): RouteAsks {
       const definition = revised({}, fields, context)
       await checkRoute({ id: '', name, definition }, proxy, context)
       const row = await context.resources.create(ROUTE.name, name, { definition, keys: [uniqueKeyOf(match)] })
-      return { ...describe(row, proxy, context), notes }
+      return { ...describe(row, proxy, context), notes: [...notes, ...natNotes(to, context.view.separatedOffers)] }
     }, { needs: 'operator', dryRun: true, announces: true, audit: ({ match }) => match }),
     'route-change': defineAsk(z.strictObject({
       route, to: to.optional(), ...options.shape
@@ -192,7 +193,10 @@ function writes (proxy: WebProxy): RouteAsks {
         removed = removedBy(withKeptRules(fields, definition), definition)
         return { definition: changedBy(definition, fields, proxy, context) }
       })
-      const notes = [...removed, ...kept, ...laxerRouteNotes(row.definition, changed.definition, context.view.routes)]
+      const notes = [
+        ...removed, ...kept, ...laxerRouteNotes(row.definition, changed.definition, context.view.routes),
+        ...natNotes(to ?? [], context.view.separatedOffers)
+      ]
       return { ...describe(changed, proxy, context), removed, notes }
     }, { needs: 'operator', dryRun: true, announces: true, audit: ({ route }) => route }),
     'route-remove': defineAsk(z.strictObject({ route }), async ({ route: text }, context) => {

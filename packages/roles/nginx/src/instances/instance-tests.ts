@@ -137,6 +137,14 @@ export class InstanceTests {
     return `${first.node} has not passed the test: ${first.problem}${others.length === 0 ? '' : `; ${others.length} more`}`
   }
 
+  /** The instances behind NAT that were tested, and have never answered. */
+  unreachedBehindNat (route: Route, pools: Pools): readonly Instance[] {
+    return instancesOf(route, pools).filter(instance => {
+      const result = instance.nat && this.#results.get(keyOf(route, instance))
+      return result !== undefined && result.ms === null && !result.isWrong
+    })
+  }
+
   /** The baseline of a route: the median of its instances; null while none is measured. */
   baselineOf (route: Route, pools: Pools): number | null {
     const times = this.#resultsOfMembers(route, pools).flatMap(({ ms }) => ms === null ? [] : [ms])
@@ -149,7 +157,7 @@ export class InstanceTests {
     instance: Instance
   ): { readonly state: 'failed' | 'waiting', readonly problem: string } | null {
     const { ms = null, problem = 'not tested yet', isWrong = false } = this.#results.get(keyOf(route, instance)) ?? {}
-    return ms !== null || !isTested(route) ? null : { state: isWrong ? 'failed' : 'waiting', problem }
+    return ms !== null || !isTested(route, instance) ? null : { state: isWrong ? 'failed' : 'waiting', problem }
   }
 
   /** The latest test of an instance; null unless it belongs to a round, or has failed after an earlier one passed. */
@@ -196,8 +204,12 @@ export class InstanceTests {
   }
 }
 
-/** Even without `--test`, an instance that is admitted by name must first accept a connection. UDP has none. */
-const isTested = (route: Route): boolean => route.test !== '' || (admitsByName(route) && !isUdp(route))
+/**
+ * Even without `--test`, an instance must first accept a connection if it is behind NAT or admitted by name. UDP has no
+ * connections.
+ */
+const isTested = (route: Route, { nat }: Instance): boolean =>
+  nat !== undefined || route.test !== '' || (admitsByName(route) && !isUdp(route))
 
 /** A new guest may get the address of a removed one. The key has its name, so that it does not inherit the result. */
 const keyOf = (route: Route, { id, name }: Instance): string =>
@@ -205,9 +217,10 @@ const keyOf = (route: Route, { id, name }: Instance): string =>
 
 /** The tests of all instances, for each route that has one. */
 const testsOf = (routes: readonly Route[], pools: Pools): readonly Test[] =>
-  routes.filter(isTested).flatMap(route => {
+  routes.flatMap(route => {
     const pool = targetPool(route)
-    return (pools[pool] ?? []).map(instance => ({ route, pool, instance, key: keyOf(route, instance) }))
+    return (pools[pool] ?? []).filter(instance => isTested(route, instance))
+      .map(instance => ({ route, pool, instance, key: keyOf(route, instance) }))
   })
 
 function readResults (): Readonly<Record<string, Result>> {

@@ -51,6 +51,7 @@ export const isWrongAnswer = (error: unknown): boolean => error instanceof Wrong
  * @throws when one fails
  */
 export async function measureInstance (instance: Instance, route: Route): Promise<number> {
+  if (instance.nat === 'unusable') throw new Error(`${instance.node} is behind NAT`)
   if (route.test === '') {
     const { ok, reason } = await runProbe({ type: 'tcp', ...endpointOf(instance) }, { timeoutMs: CONNECT_MS })
     if (!ok) throw new Error(reason)

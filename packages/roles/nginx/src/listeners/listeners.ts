@@ -14,7 +14,7 @@ import { FILES } from '../files.ts'
 import type { Settings } from '../nginx/config-text.ts'
 import type { Listener, TcpServer } from '../nginx/stream-lines.ts'
 import { tcpWeights } from '../routes/groups.ts'
-import { endpointOf, type Instance } from '../routes/instance.ts'
+import { endpointOf, type Instance, streamServerOf } from '../routes/instance.ts'
 import { permissionProblem } from '../routes/permissions.ts'
 import type { Route } from '../routes/route.ts'
 import { serverId } from '../routes/target.ts'
@@ -104,7 +104,7 @@ export class Listeners {
     const targets = Object.groupBy([...view.ownServices, ...planned.flat()], ({ udp }) => udp ? 'udp' : 'tcp')
     // A rollout waits for a change of the groups, and that is no flapping. The new key resets the backoff.
     const keyOf = ({ name, groups }: Route): string => JSON.stringify([name, groups])
-    const wanted = new Map(routes.map((route, index) => [keyOf(route), (planned[index] ?? []).map(({ id }) => id)]))
+    const wanted = new Map(routes.map((route, index) => [keyOf(route), (planned[index] ?? []).map(streamServerOf)]))
     const chosen = this.#backoff.choose(wanted, performance.now())
     const refusals = new Map<string, string>()
     const servers: TcpServer[] = []
@@ -117,7 +117,7 @@ export class Listeners {
       const opened =
         reason === null ? await (isSharedPort(port, node) ? ports.openExactly(port) : ports.open(port)) : { reason }
       const instances = chosen.get(keyOf(route)) ?? []
-      const weights = tcpWeights(route, planned[index]?.filter(({ id }) => instances.includes(id)) ?? [])
+      const weights = tcpWeights(route, planned[index]?.filter(one => instances.includes(streamServerOf(one))) ?? [])
       if ('reason' in opened) refusals.set(route.name, opened.reason)
       else servers.push({ route: route.name, ...opened, instances, weights })
     }

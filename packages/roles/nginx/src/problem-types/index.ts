@@ -2,6 +2,7 @@
 import { APPLICATION_USERS_PREFIX, isStream, permissionAdvice } from '@hivemind/contracts'
 import { defineProblem, hivemind, problemFactory, type Severity, type Step, step } from '@hivemind/role'
 import { CLUSTERS_SECRET } from '../routes/clusters.ts'
+import type { Instance } from '../routes/instance.ts'
 import { permitFor } from '../routes/target-rule.ts'
 import type { Offer } from '../selection/offers.ts'
 import { HANG_ADVICE } from './connect-advice.ts'
@@ -17,6 +18,8 @@ interface Relief { readonly isRelieved?: boolean | undefined }
 interface Failures { readonly application: string | undefined, readonly status: number }
 
 const LOOP_DETECTED = 508
+const NO_TUNNEL_ADVICE = step('The balancers that report this are behind another router, and have no tunnel to that ' +
+  'node. Repair the tunnel, or run the role nginx only on the nodes that visitors reach.')
 const NGINX_OUTPUT = step('For the output of nginx: ', hivemind`role logs nginx`)
 
 const criticalIf = (condition: boolean): Severity => condition ? 'critical' : 'warning'
@@ -57,6 +60,23 @@ export const problemTypes = {
       'what the balancer lacks, or the part of the network to check.',
     cause: (connection: FailedConnection & Relief) => connectionCause(connection),
     remedy: connectionRemedy
+  }),
+
+  'instance-behind-nat': defineProblem({
+    about: ['route'],
+    severity: {
+      rule: 'critical if the balancer reaches no instance of a registered service, and is not drained; otherwise warning',
+      // The public balancers still reach a guest.
+      of: ({ isRelieved, isAll, instance }) => criticalIf(!isRelieved && isAll && instance.nat !== 'tunnelled')
+    },
+    meaning: 'An instance is on a node behind NAT, where a balancer cannot reach it.',
+    advice: 'Run a registered service as an application, or forward its port. For a replica, see `tunnel-fails`.',
+    cause: ({ instance: { id, node }, more }: Relief & { instance: Instance, more: number, isAll: boolean }) =>
+      `instance ${id} cannot be reached, because ${node} is behind NAT${othersText(more, 'fails', 'fail')}`,
+    remedy: ({ instance: { node, port, nat } }) => nat === 'tunnelled' ? [NO_TUNNEL_ADVICE] : [
+      step('Run the service as an application, whose replicas the balancers reach through a tunnel.'),
+      step(`Or forward port ${port} on the router of ${node}, and register the service with the router's --address.`)
+    ]
   }),
 
   'server-errors': defineProblem({

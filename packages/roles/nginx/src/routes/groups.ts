@@ -3,7 +3,7 @@
  * its instances by a tag, or lists them by name. This file finds the group and the weight of each instance. Pure.
  */
 import { OTHERS, type RouteGroup } from '@hivemind/contracts'
-import type { Instance, Pools } from './instance.ts'
+import { type Instance, type Pools, streamServerOf } from './instance.ts'
 import type { Route } from './route.ts'
 import { isProxied, poolNameOf } from './target.ts'
 
@@ -63,8 +63,8 @@ const TCP_WEIGHTS = 1_000
 export function tcpWeights (route: Grouped, instances: readonly Instance[]): Record<string, number> | undefined {
   const groups = [...Map.groupBy(membersOf(route, instances), ({ group }) => group).values()]
   const total = groups.reduce((sum, [first]) => sum + (first?.weight ?? 0), 0)
-  return groups.length < 2 ? undefined : Object.fromEntries(groups.flatMap(members => members.map(({ id, weight }) =>
-    [id, Math.max(1, Math.round(TCP_WEIGHTS * weight / total / members.length))])))
+  return groups.length < 2 ? undefined : Object.fromEntries(groups.flatMap(members => members.map(one =>
+    [streamServerOf(one), Math.max(1, Math.round(TCP_WEIGHTS * one.weight / total / members.length))])))
 }
 
 /** Why the groups of a route cannot be used; null when they can. */

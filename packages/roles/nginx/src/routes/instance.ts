@@ -20,6 +20,12 @@ export interface Instance {
   readonly round?: string
   /** Set for an instance of UDP, which cannot be probed by connecting to it. */
   readonly udp?: true
+  /**
+   * Set if its node is behind a router that the balancer is not known to share. An `unproven` service or a `tunnelled`
+   * guest gets traffic once it has accepted a connection. An `unusable` service cannot be tested: it uses UDP, or the
+   * balancer is in another private network, where the same address may belong to another machine.
+   */
+  readonly nat?: 'unproven' | 'tunnelled' | 'unusable'
 }
 
 /** Instances by the name of their pool. */
@@ -34,6 +40,10 @@ export const socketAt = (path: string, node: string): Instance =>
   ({ id: `unix:${path}`, address: `unix:${path}`, port: 0, node })
 
 export const endpointOf = ({ address, port }: Instance): Endpoint => ({ host: address.replace(/^\[|\]$/g, ''), port })
+
+/** Where a TCP or UDP route connects. That is the ID of the instance, unless `OwnInstances` has redirected it. */
+export const streamServerOf = (instance: Instance): string =>
+  isSocket(instance) ? instance.address : `${instance.address}:${instance.port}`
 
 /** Whether the instance is a unix socket, which has no port. */
 export const isSocket = ({ port }: Instance): boolean => port === 0

@@ -14,7 +14,9 @@ import {
 import { canonicalAddress } from '@hivemind/system/sockets'
 import { untaggedBalancerTest } from '../compat.ts'
 import type { Config } from '../config.ts'
+import type { Instance } from '../routes/instance.ts'
 import { closedProblem, type TargetRule } from '../routes/target-rule.ts'
+import { natOf } from './nat.ts'
 
 /** The tag by which balancers recognise their own service. */
 export const BALANCER_TAG = 'hivemind-balancer'
@@ -22,7 +24,7 @@ export const BALANCER_TAG = 'hivemind-balancer'
 export type OwnOffer = Pick<Config, 'service' | 'port' | 'address'>
 
 /** A service on one node. */
-export interface Offer {
+export interface Offer extends Pick<Instance, 'nat'> {
   readonly service: string
   readonly node: string
   /** The name of the instance. It is that of the node, unless a node can have several, as with guests. */
@@ -48,6 +50,7 @@ export function selectOffers (
   const isForged = forgedReplicaTest(resources)
   const rounds = new Map(resources.filter(({ kind, tags }) => kind === GUEST_KINDS.guest && RETEST_TAG in tags)
     .map(({ id, tags }) => [guestLabel(id), tags[RETEST_TAG]]))
+  const balancer = members.find(({ id }) => id === self.id)
   return members.toSorted((one, other) => one.name < other.name ? -1 : 1).flatMap(member => {
     const isBalancer = (service: PublishedService): boolean =>
       service.tags.includes(BALANCER_TAG) || isUntaggedBalancer(service, member)
@@ -64,8 +67,8 @@ export function selectOffers (
         if (host === undefined) return []
         const isOwn = service.address === null || ownsAddress(service, node.addresses, member.id === self.id, rule)
         const refusal = isOwn ? null : closedProblem({ host, port }, rule)
-        const round = rounds.get(name)
-        return [{ ...offer, name, tags, host, port, state, refusal, ...round && { round } }]
+        const [round, nat] = [rounds.get(name), natOf(service, member, balancer)]
+        return [{ ...offer, name, tags, host, port, state, refusal, ...round && { round }, ...nat && { nat } }]
       })
   })
 }

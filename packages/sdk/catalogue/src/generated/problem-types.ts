@@ -150,6 +150,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   // nginx
   'nginx no-instance': {"about":["route"]},
   'nginx connection-refused': {"about":["route"]},
+  'nginx instance-behind-nat': {"about":["route"]},
   'nginx server-errors': {"about":["route"]},
   'nginx instance-ejected': {"about":["route"]},
   'nginx test-fails': {"about":["route"]},
