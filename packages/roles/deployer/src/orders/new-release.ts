@@ -21,7 +21,7 @@ import { clashesOf } from '../releases/clashes.ts'
 import { forecastAccess, withRoutesIn } from '../releases/consequences/access.ts'
 import { releaseInterruptions } from '../releases/consequences/interruptions.ts'
 import { lostFiles } from '../releases/consequences/lost-files.ts'
-import { tunnelNotes, tunnelRefusals } from '../releases/consequences/missing-tunnels.ts'
+import { tunnelRefusals } from '../releases/consequences/missing-tunnels.ts'
 import { networkLosses } from '../releases/consequences/new-networks.ts'
 import { projectChanges } from '../releases/consequences/other-project.ts'
 import { untestedWarnings } from '../releases/consequences/untested.ts'
@@ -174,8 +174,7 @@ export async function orderRelease (
       ...standbyNotes(head.app, services, asked.standbys, presentSchedules(application).standbys, context.view),
       ...draft.changed ? snapshotNotes(presentSchedules(application).backups, view) : [],
       ...networks.notes(services), ...safeguards === undefined ? [] : volumes.notes(services, safeguards),
-      ...tunnelNotes(draft.services, new Snapshot(view)),
-      ...notesOf(draft, application, context.view.members, canaryPercent !== undefined), ...stored.notes
+      ...notesOf(draft, application, new Snapshot(view), canaryPercent !== undefined), ...stored.notes
     ]
   }, context, async () => {
     if (draft.changed || application === undefined) return await writeRelease(writes, stored, application, context)

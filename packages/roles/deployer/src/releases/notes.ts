@@ -2,7 +2,6 @@
 import {
   exposuresOf, GUEST_TOPICS, publishersOf, ROUTES, type ServiceSpec, type ShadowOrder, UNKNOWN_IMAGE
 } from '@hivemind/contracts'
-import type { MemberRow } from '@hivemind/role'
 import { isLegacySpec } from '../compat.ts'
 import { listed } from '../lists.ts'
 import { stopsForVolumes } from '../rollout/services/volumes.ts'
@@ -11,6 +10,8 @@ import {
 } from '../state/applications.ts'
 import { currentRelease, isUnderway } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
+import type { Snapshot } from '../state/snapshot.ts'
+import { tunnelNotes } from './consequences/missing-tunnels.ts'
 import type { Draft, DraftedService } from './draft.ts'
 import { unmountedPaths } from './image-volumes.ts'
 
@@ -80,9 +81,10 @@ function givenUpNotes (services: readonly DraftedService[], serving: readonly Se
 }
 
 export function notesOf (
-  { services, changed }: Draft, application: Application | undefined, members: readonly MemberRow[], isCanary: boolean
+  { services, changed }: Draft, application: Application | undefined, snapshot: Snapshot, isCanary: boolean
 ): string[] {
   const { app } = application ?? {}
+  const { members } = snapshot.view
   const present = application === undefined ? [] : servicesOf(application, currentRelease(application.app))
   const serving = application === undefined ? [] : servicesOf(application, application.app.serving)
   const before = volumesOf(present)
@@ -97,6 +99,7 @@ export function notesOf (
     ...givenUpNotes(services, serving),
     ...stopNotes(services, serving),
     ...addressNotes(services),
+    ...tunnelNotes(services, snapshot),
     ...earlierRevisionNotes(services, present),
     ...listed('these volumes are no longer used, and keep their data', [...before].filter(name => !mounted.has(name))),
     ...listed('these balancers are no hypervisors, so they answer 503', isExposed ? apart.map(one => one.name) : [])
