@@ -68,7 +68,7 @@ function reachedAddress (
   return before.find(host => present.includes(host)) ?? hostAddress(network, families) ?? before[0] ?? '127.0.0.1'
 }
 
-async function resolveHost (host: string): Promise<readonly string[]> {
+export async function resolveHost (host: string): Promise<readonly string[]> {
   const found = await lookup(host, { all: true }).catch(() => [])
   return found.length === 0 ? [host] : [...new Set(found.map(({ address }) => address))]
 }

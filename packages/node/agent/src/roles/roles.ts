@@ -2,6 +2,7 @@
  * The roles of this node. `Roles` connects the parts in the subfolders, and its `reconcile` keeps one supervisor for
  * each role that the applied state grants to this node.
  */
+
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
@@ -9,6 +10,7 @@ import { type Control, fenceOf, type Role, runsOn } from '@hivemind/control'
 import {
   bootMs, CHECK_REQUEST, type HeldRoleProgress, type ReleaseReason, type ResourceRow, roleErrorOf
 } from '@hivemind/role/protocol'
+import { HostNames } from '../addresses/host-names.ts'
 import { RoleCode } from './code/role-code.ts'
 import { RoleSources, type Sourced } from './code/role-sources.ts'
 import { withCrashLoop } from './footprint/program-exits.ts'
@@ -54,6 +56,7 @@ export class Roles {
   readonly #failed: FailedRoles
   readonly #leases: RoleLeases
   readonly #checks: ResourceChecks
+  readonly #hostNames: HostNames
   readonly #standby: StandbyProcesses
   readonly #footprint: RoleFootprint
   readonly #requests: RoleRequests
@@ -92,8 +95,11 @@ export class Roles {
       isAsleep: role => this.#supervisors.get(role)?.isAsleep === true, changed: () => this.reconcile()
     })
     const reads = readRequests(node)
+    this.#hostNames =
+      new HostNames({ self: self.id, members: () => control().members.values(), onChanged: () => this.reconcile() })
     this.#standby = new StandbyProcesses({
-      control, topics: node.topics, behindNat: node.behindNat, requests: new RoleRequests(reads),
+      control, topics: node.topics, behindNat: node.behindNat, resolved: this.#hostNames.resolved,
+      requests: new RoleRequests(reads),
       start: async (role, events) => await this.inspection.start(role, events)
     })
     this.#checks = new ResourceChecks(control, this.#supervisors, this.#standby)
@@ -115,12 +121,14 @@ export class Roles {
     const [control, degraded, behindNat] = [this.#node.control(), this.#node.degraded(), this.#node.behindNat()]
     this.#leases.update()
     this.code.reconcile()
+    this.#hostNames.update()
+    const { resolved } = this.#hostNames
     for (const enabled of control.roles.values()) {
       const supervisor = this.#supervisors.get(enabled.id)
       const role = this.#rollingUpdate.versionToRun(enabled, supervisor)
       const fence = fenceOf(control, role.id, this.#node.self.id)
       if (fence === null) continue
-      const desired = { role, fence, leaseMs: this.#leases.untilMs(role), degraded, control, behindNat }
+      const desired = { role, fence, leaseMs: this.#leases.untilMs(role), degraded, control, behindNat, resolved }
       if (supervisor?.isAsleep === false && needsLease(role) && desired.leaseMs > bootMs())
         this.#held.record(role.id, fence, supervisor.pid)
       if (this.#secrets.takeChanged(role.id)) supervisor?.again()
@@ -220,6 +228,7 @@ export class Roles {
     this.#tasks.stop()
     this.code.stop()
     this.#standby.stop()
+    this.#hostNames.stop()
     if (reason === 'removed') await this.#removeAll()
     else await Promise.all([...this.#supervisors.values()].map(supervisor => supervisor.stop(reason)))
     await this.#footprint.stop()

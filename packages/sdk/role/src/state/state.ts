@@ -6,6 +6,7 @@
 export interface MemberRow {
   readonly id: string
   readonly name: string
+  /** What it advertises. A host name without an IPv4 address beside it is followed by what it resolves to here. */
   readonly addresses: readonly string[]
   /** Whether the log lists the member as reachable. A single missed probe does not change it. */
   readonly reachable: boolean

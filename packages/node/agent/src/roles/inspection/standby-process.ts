@@ -6,6 +6,7 @@
 import { HivemindError } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
 import { type FromRole, roleErrorOf } from '@hivemind/role/protocol'
+import type { ResolvedAddresses } from '../../addresses/host-names.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { PendingCalls } from '../process/pending-calls.ts'
 import type { RoleProcess, RoleProcessOptions } from '../process/role-process.ts'
@@ -17,6 +18,7 @@ const IDLE_MS = 60_000
 const FAILED_MS = 10_000
 
 interface StandbyOptions extends Pick<NodeServices, 'control' | 'topics' | 'behindNat'> {
+  readonly resolved: ResolvedAddresses
   /** Answers what a standby process may request: to read a resource, or the role's events. */
   readonly requests: Pick<RoleRequests, 'answer'>
   /** Start a process that loads the code of a role. */
@@ -116,9 +118,9 @@ class StandbyProcess {
   }
 
   async #sendUpdates (process: RoleProcess): Promise<void> {
-    const { control, topics, behindNat } = this.#options
+    const { control, topics, behindNat, resolved } = this.#options
     for (;;) {
-      const rows = this.#updates.next(control(), topics, this.#watches, behindNat())
+      const rows = this.#updates.next(control(), topics, this.#watches, behindNat(), resolved)
       if (rows === null) return
       process.send(rows)
       if (!process.keepsUp) await new Promise<void>(resolve => { this.#notifyDrained = resolve })

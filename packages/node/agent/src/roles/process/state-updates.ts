@@ -21,6 +21,7 @@ import {
 } from '@hivemind/control'
 import type { StoredContents } from '@hivemind/feed'
 import { type FeedRow, type FromAgent, type MemberRow, type ResourceRow, ROWS_MAX } from '@hivemind/role/protocol'
+import type { ResolvedAddresses } from '../../addresses/host-names.ts'
 import { type NatTable, NO_NAT } from '../../addresses/nat-table.ts'
 import { parseFacts } from '../../facts/observations.ts'
 import type { RoleProcess } from './role-process.ts'
@@ -49,6 +50,7 @@ interface SentMember {
   readonly failure: Failure | undefined
   readonly publishes: readonly string[]
   readonly isOccupied: boolean
+  readonly ofName: readonly string[] | undefined
   readonly observedAddress: string | undefined
 }
 
@@ -64,9 +66,11 @@ export class StateUpdates {
   #capabilities = ''
 
   /** The next message with rows that the role lacks, which count as sent; null when it has all. */
-  next (control: WatchedState, topics: Topics, watches: Role['watches'], behindNat = NO_NAT): Rows | null {
+  next (
+    control: WatchedState, topics: Topics, watches: Role['watches'], behindNat = NO_NAT, resolved?: ResolvedAddresses
+  ): Rows | null {
     const members = watches.members
-      ? this.#memberChanges(control, watches.feeds ?? [], behindNat)
+      ? this.#memberChanges(control, watches.feeds ?? [], behindNat, resolved)
       : { put: [], drop: [] }
     const resources = this.#resourceChanges(control, watches.resources)
     const feeds = this.#feedChanges(topics, watches.feeds ?? [])
@@ -81,7 +85,9 @@ export class StateUpdates {
     return hasAll ? null : { type: 'rows', ...changed, members, resources, feeds }
   }
 
-  #memberChanges (control: WatchedState, topics: readonly string[], behindNat: NatTable): Changes<MemberPut> {
+  #memberChanges (
+    control: WatchedState, topics: readonly string[], behindNat: NatTable, resolved: ResolvedAddresses | undefined
+  ): Changes<MemberPut> {
     const changes: Changes<MemberPut> = { put: [], drop: [] }
     const publishers = topics.map(topic => publishingRoles(control, topic))
     const sent = this.#members
@@ -93,13 +99,15 @@ export class StateUpdates {
       const publishes = topics.filter((_, at) =>
         publishers[at]?.some(role => fenceOf(control, role, member.id) !== null) === true)
       const isOccupied = hasData(control, member.id)
-      const observedAddress = behindNat.get(member.id)
+      const [observedAddress, ofName] = [behindNat.get(member.id), resolved?.get(member.id)]
       const isSame = before?.member === member && before.failure === failure && before.isOccupied === isOccupied
-      if (isSame && before.observedAddress === observedAddress && before.publishes.join() === publishes.join()) continue
-      sent.set(member.id, { member, failure, publishes, isOccupied, observedAddress })
+      const hasSameAddresses = before?.observedAddress === observedAddress && before?.ofName === ofName
+      if (isSame && hasSameAddresses && before.publishes.join() === publishes.join()) continue
+      sent.set(member.id, { member, failure, publishes, isOccupied, observedAddress, ofName })
       const { id, name, addresses, wanted, joinedIndex, drainedIndex, tags } = member
       changes.put.push({
-        id, name, addresses: [...addresses], reachable, publishes, joinedIndex, isVoter: wanted === 'voter',
+        id, name, addresses: [...addresses, ...ofName ?? []], reachable, publishes, joinedIndex,
+        isVoter: wanted === 'voter',
         ...drainedIndex && { drainedIndex }, ...failure && { failedIndex: failure.index, failedAt: failure.at },
         isDraining: drainedIndex !== undefined, ...tags === undefined ? {} : { tags: { ...tags } },
         ...isOccupied ? { hasData: true } : {}, ...failure?.stopped && { isStopped: true },
@@ -197,10 +205,10 @@ export class StateSender {
 
   /** @returns whether it has all rows. While it lags nothing is sent */
   sendRows (
-    process: Pick<RoleProcess, 'keepsUp' | 'send'>, topics: Topics, { control, role, behindNat }: DesiredState
+    process: Pick<RoleProcess, 'keepsUp' | 'send'>, topics: Topics, { control, role, behindNat, resolved }: DesiredState
   ): boolean {
     while (process.keepsUp) {
-      const rows = this.#updates.next(control, topics, role.watches, behindNat)
+      const rows = this.#updates.next(control, topics, role.watches, behindNat, resolved)
       if (rows === null) return true
       this.#notice(rows)
       process.send(rows)
@@ -238,5 +246,6 @@ export interface DesiredState {
   readonly leaseMs: number
   readonly degraded: boolean
   readonly behindNat: NatTable
+  readonly resolved: ResolvedAddresses
   readonly control: WatchedState & Pick<Control, 'appliedIndex' | 'cluster'>
 }
