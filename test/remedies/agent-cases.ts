@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { LIMITS } from '@hivemind/base'
 import { type Control, start, unseenKeyClaim } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
-import { clusterFindings } from '../../packages/node/agent/src/monitoring/cluster-findings.ts'
+import { clusterFindings, linkFindings } from '../../packages/node/agent/src/monitoring/cluster-findings.ts'
 import { copyFindings, rollbackFindings } from '../../packages/node/agent/src/monitoring/copy-findings.ts'
 import { evidenceFindings } from '../../packages/node/agent/src/monitoring/evidence/evidence-findings.ts'
 import {
@@ -113,8 +113,11 @@ export const AGENT = casesOf('agent', [
 
 /** Its remedy makes `c` the second voter. */
 export const LOST_VOTER = casesOf('agent', [{
-  raises: ['unreachable'], before: ['cp add b'], values: { NEW: 'c' },
-  compute: () => clusterFindings(controlWith({ voters: ['b'], failures: mapOf({ b: { id: 'b', returned: null } }) }))
+  raises: ['unreachable', 'link-broken'], before: ['cp add b'], values: { NEW: 'c' },
+  compute: () => [
+    ...clusterFindings(controlWith({ voters: ['b'], failures: mapOf({ b: { id: 'b', returned: null } }) })),
+    ...linkFindings(controlWith({}), [{ voter: 'b', member: 'c' } as never])
+  ]
 }])
 
 /** Its remedy stops `c`. */

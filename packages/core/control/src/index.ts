@@ -49,8 +49,8 @@ export { adoptedKind } from './roles/kind-adoption.ts'
 export { checkRoleKinds, isSameSchema } from './roles/kinds.ts'
 export { mayRunOn, type Placement, runsOn } from './roles/placement.ts'
 export {
-  fenceOf, grantsOf, holdersOf, type MissingCapability, missingCapabilities, missingForBootstrap, roleAt,
-  writtenEntry
+  fenceOf, grantsOf, holdersOf, type MissingCapability, missingCapabilities, missingForBootstrap, needsLease, roleAt,
+  workingHolders, writtenEntry
 } from './roles/roles.ts'
 export { archivesOf, copySource, neededArchives } from './roles/source.ts'
 export { presentSecretKey, rotationClaim, unseenKeyClaim } from './secrets/secrets.ts'

@@ -2,7 +2,9 @@
 import { type Epoch, HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
 import { type ControlSnapshot, precheck } from '@hivemind/control'
 import { type FactsView, type Feed, factsOf, isReplica } from '@hivemind/feed'
-import { clusterStatus, type Kernel, type NodeView, shutOutReporter } from '@hivemind/kernel'
+import {
+  brokenLinks, clusterStatus, type Kernel, type NodeView, shutOutReporter, workingLeader
+} from '@hivemind/kernel'
 import type { StoredEntry } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
 import type { AddressMonitor } from './addresses/address-monitor.ts'
@@ -64,6 +66,7 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
       shutOut: shutOutReporter(kernel) !== null
     }),
     control: () => runtime.control(),
+    brokenLinks: () => brokenLinks(kernel), workingLeader: () => workingLeader(kernel),
     precheck: draft => precheck(runtime.control(), draft), monitor: parts.monitor,
     roleStatus: name => parts.roles.status(name), roleCleanupProblem: name => parts.roles.cleanupProblem(name),
     examineRole: role => parts.roles.examine(role), roleCode: parts.roles.code,

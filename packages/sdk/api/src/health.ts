@@ -153,12 +153,18 @@ const RULES = {
 type RuleName = keyof typeof RULES
 
 /** What lets a cluster that has a quorum tolerate more failures. */
-export const voterSteps = ({ quorum: { reachable, voters } }: Status): readonly Step[] => reachable < voters
-  ? [
+export function voterSteps ({ quorum: { reachable, voters, brokenLinks = [] } }: Status): readonly Step[] {
+  const repairs = brokenLinks.map(pair => step(`Repair the network between ${pair.join(' and ')}.`))
+  if (reachable < voters) {
+    return [
+      ...repairs,
       step('Start the voters that are down: ', hivemind`cp peers`, '.'),
       step('Replace one that is lost: ', hivemind`cp replace OLD NEW`, '.')
     ]
-  : [step('Add voters until there are three or five: ', hivemind`cp add NODE`, '.')]
+  }
+  if (repairs.length > 0) return repairs
+  return [step('Add voters until there are three or five: ', hivemind`cp add NODE`, '.')]
+}
 
 /** Whether fields of the status report this problem too, so that a view of both needs no line for it. */
 export const isInStatus = ({ role, type }: Identity): boolean =>

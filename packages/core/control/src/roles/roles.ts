@@ -54,6 +54,17 @@ export function holdersOf (control: HolderTables, role: Role): readonly NodeId[]
   return all.filter(member => !isUnreachable(control, member))
 }
 
+/** Whether two holders at once would be a fault: not if all nodes hold the role, or it works without a quorum. */
+export const needsLease = ({ holders, degraded }: Role): boolean => holders > 0 && degraded === 'stop'
+
+/**
+ * The reachable holders that can run a role.
+ *
+ * @param cutOff - members that do not reach the leader, and so cannot renew a lease
+ */
+export const workingHolders = (control: HolderTables, role: Role, cutOff: readonly NodeId[]): readonly NodeId[] =>
+  holdersOf(control, role).filter(id => !needsLease(role) || !cutOff.includes(id))
+
 /** Capabilities that a role requires and no reachable holder provides. */
 export function missingCapabilities (control: HolderTables, { requires }: Role): readonly string[] {
   const performed = new Set([...control.roles.values()]

@@ -12,7 +12,7 @@ import { errorOf } from '../errors.ts'
 import { removeAbandonedJoins } from '../join/abandoned-joins.ts'
 import { answerOverdueJoins } from '../join/join-admission.ts'
 import { endWaitingRequests } from '../join/waiting-requests.ts'
-import { pingQuietHolders } from '../links/contacts.ts'
+import { pingIdleHolders } from '../links/contacts.ts'
 import { handOverIfCutOff } from '../links/leader-handover.ts'
 import { proposeMovedMembers } from '../membership/advertised-addresses.ts'
 import { removeFailedMembers } from '../membership/failed-member-removal.ts'
@@ -53,7 +53,7 @@ export function reconcile (kernel: Kernel, effects: Effects): void {
   removeAbandonedJoins(kernel, effects)
   proposeMovedMembers(kernel, effects)
   proposeSuccession(kernel, effects)
-  pingQuietHolders(kernel, effects)
+  pingIdleHolders(kernel, effects)
   reconcileRoles(kernel, effects)
   collectEndedTasks(kernel, effects)
   restorePostponedJobs(kernel, effects)

@@ -12,7 +12,7 @@ import type { Kernel } from '../state.ts'
 
 /** Longer than the restart of an agent, and than the network takes to close a dead connection: 15 s by default. */
 export const CUT_OFF_TICKS = 750
-/** The leader looks for quiet holders every 2 s. It must be a multiple of the intervals of the reconcile loop. */
+/** The leader looks for idle holders every 2 s. It must be a multiple of the intervals of the reconcile loop. */
 const PING_TICKS = 100
 
 /** Whether the log expects a member to take part. */
@@ -50,7 +50,7 @@ export function ticksWithoutContact (kernel: Kernel, id: NodeId): Ticks {
  * A holder whose roles sleep or have no lease may have nothing to tell the leader for hours. Without these pings, its
  * last contact would be long ago as soon as its connection closes, and a restart of its agent would move its roles.
  */
-export function pingQuietHolders ({ tick, control, open, contacts, swim }: Kernel, effects: Effects): void {
+export function pingIdleHolders ({ tick, control, open, contacts, swim }: Kernel, effects: Effects): void {
   if (tick % PING_TICKS !== 0) return
   const message = { type: 'ping', sequence: 0, incarnation: swim.incarnation, updates: [] } as const
   for (const to of new Set([...control.grants.values()].map(({ member }) => member))) {

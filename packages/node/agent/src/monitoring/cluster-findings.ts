@@ -1,20 +1,22 @@
-/** What is wrong according to the log: nodes that are down, work that nobody does, updates that stopped. Pure. */
+/** What is wrong in the cluster: nodes that are down, broken links, work that nobody does, stopped updates. Pure. */
 import { LIMITS, type NodeId } from '@hivemind/base'
 import { roleToEnable, type Served, SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import {
-  type Control, dataOn, holdersOf, isDraining, isShutOut, isUnreachable, mayHold, missingCapabilities, presentSecretKey,
-  type Resource, type Role, runsOn
+  type Control, dataOn, holdersOf, isDraining, isShutOut, isUnreachable, missingCapabilities, presentSecretKey,
+  type Resource, type Role, runsOn, workingHolders
 } from '@hivemind/control'
+import { type BrokenLink, obstacleToHolding } from '@hivemind/kernel'
 import type { Finding } from './finding.ts'
 import { NAMES_SHOWN, someNames } from './problem-types/cluster.ts'
 import { finding } from './problem-types/index.ts'
 import { servingStep } from './problem-types/roles.ts'
 
-export const clusterFindings = (control: Control): readonly Finding[] => [
+/** @param cutOff - the members whose link to the leader is broken */
+export const clusterFindings = (control: Control, cutOff: readonly NodeId[] = []): readonly Finding[] => [
   ...unreachableNodes(control), ...shutOutNodes(control), ...unfinishedRotation(control), ...unsupportedSize(control),
   ...SHIPPED_ROLES.flatMap(role => unserved(control, role)),
   ...[...control.roles.values()].flatMap(role =>
-    [...missingHolder(control, role), ...stoppedUpdate(control, role), ...missingProviders(control, role)])
+    [...missingHolder(control, role, cutOff), ...stoppedUpdate(control, role), ...missingProviders(control, role)])
 ]
 
 const nameOf = ({ members }: Control, id: NodeId): string => members.get(id)?.name ?? id
@@ -40,6 +42,15 @@ function shutOutNodes (control: Control): readonly Finding[] {
 const absentNode = (control: Control, id: NodeId) =>
   ({ node: nameOf(control, id), isVoter: control.voters.includes(id), hasData: [...dataOn(control, id)].length > 0 })
 
+/** There is one finding for each voter, because its firewall can break hundreds of links at once. */
+export function linkFindings (control: Control, links: readonly BrokenLink[]): readonly Finding[] {
+  return [...Map.groupBy(links, ({ voter }) => voter)].map(([id, own]) => {
+    const [voter, others] = [nameOf(control, id), own.map(({ member }) => nameOf(control, member))]
+    const addresses = control.members.get(id)?.addresses ?? []
+    return finding('link-broken', `node/${voter}`, { voter, addresses, others })
+  })
+}
+
 function unsupportedSize ({ members: { size } }: Control): readonly Finding[] {
   return size <= LIMITS.membersSupported ? [] : [finding('cluster-size', 'cluster', { size })]
 }
@@ -52,14 +63,12 @@ function unfinishedRotation (control: Control): readonly Finding[] {
 }
 
 /** A role whose tags no node has waits for one, such as a machine of a pool: that alone is no problem. */
-function missingHolder (control: Control, role: Role): readonly Finding[] {
-  if (holdersOf(control, role).length > 0) return []
+function missingHolder (control: Control, role: Role, cutOff: readonly NodeId[] = []): readonly Finding[] {
+  if (workingHolders(control, role, cutOff).length > 0) return []
   const matching = [...control.members.keys()].filter(id => runsOn(control, role, id))
   const isOrphan = matching.length === 0 && role.selector === undefined
   if (matching.length === 0 && !isOrphan) return []
-  const obstacleOf = (id: NodeId): string => isUnreachable(control, id) ? 'is unreachable'
-    : isDraining(control, id) ? 'is draining'
-      : mayHold(control, role, id) ? 'has not got it yet' : 'is no voter, which this role needs'
+  const obstacleOf = (id: NodeId): string => obstacleToHolding(control, role, id, cutOff) ?? 'has not got it yet'
   const obstacles = matching.slice(0, NAMES_SHOWN).map(id => `${nameOf(control, id)} ${obstacleOf(id)}`)
   const others = matching.length - obstacles.length
   const away = matching.filter(id => isUnreachable(control, id) || isDraining(control, id))

@@ -12,7 +12,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import { factsOf, isReplica, type StoredContents } from '@hivemind/feed'
-import { clusterStatus, degradedReason, isDegraded, shutOutReporter } from '@hivemind/kernel'
+import {
+  brokenLinks, clusterStatus, cutOffFrom, degradedReason, isDegraded, linkFact, shutOutReporter, workingLeader
+} from '@hivemind/kernel'
 import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/role/protocol'
 import { replaceFileSync } from '@hivemind/system'
 import type { Wal } from '@hivemind/wal'
@@ -24,7 +26,7 @@ import { WRITE_MS } from '../secrets/writes.ts'
 import { diskShortage } from '../storage/disk-full.ts'
 import type { CandidateCache } from './causes/candidate-cache.ts'
 import type { Candidates } from './causes/links.ts'
-import { clusterFindings } from './cluster-findings.ts'
+import { clusterFindings, linkFindings } from './cluster-findings.ts'
 import { copyFindings, rollbackFindings } from './copy-findings.ts'
 import { decodeEvidence, type MissingEvidence } from './evidence/evidence-fact.ts'
 import { evidenceFindings } from './evidence/evidence-findings.ts'
@@ -254,13 +256,15 @@ export class Monitor {
     const noQuorum = !isDegraded(kernel) ? [] : [finding('no-quorum', 'cluster', {
       reason: degradedReason(kernel), node: kernel.name, isShutOut: shutOutReporter(kernel) !== null
     })]
+    const links = brokenLinks(kernel)
+    const cutOff = cutOffFrom(links, workingLeader(kernel))
     const ofLog = this.knowsAll
-      ? [...clusterFindings(kernel.control), ...this.#recoveryKey.findings(kernel.control)]
+      ? [...clusterFindings(kernel.control, cutOff), ...this.#recoveryKey.findings(kernel.control)]
       : []
     // Without a quorum, the log does not tell which nodes are down, and so which of them owe evidence.
     const unconfirmed =
       this.knowsAll && !isDegraded(kernel) ? evidenceFindings(kernel.control, id => this.#evidenceOf(id)) : []
-    return [...noQuorum, ...oldLogFindings(kernel), ...ofLog, ...unconfirmed]
+    return [...noQuorum, ...oldLogFindings(kernel), ...linkFindings(kernel.control, links), ...ofLog, ...unconfirmed]
   }
 
   #checks (): Checks {
@@ -291,6 +295,7 @@ export class Monitor {
   async #check (): Promise<void> {
     const { kernel, runtime, log } = this.#options
     try {
+      if (kernel.phase === 'member') runtime.feed({ type: 'publish', facts: [linkFact(kernel)] })
       await this.#readings.refresh(RESULT_MS)
       const findings = findingsOf(kernel.name, [...this.#readings.latest(), ...this.#host.readings()])
       this.#ofNode.end(one => isOfDisabledRole(kernel.control, one))

@@ -2,7 +2,7 @@
 import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
 import type { Control, ControlSnapshot, CronJob, Draft, Role } from '@hivemind/control'
 import type { FactsView } from '@hivemind/feed'
-import type { Answer, ClockStep, ClusterStatus, NodeView, Request } from '@hivemind/kernel'
+import type { Answer, BrokenLink, ClockStep, ClusterStatus, NodeView, Request } from '@hivemind/kernel'
 import type { ResourceRow } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { AskDebug } from '../debug/debug-calls.ts'
@@ -90,6 +90,10 @@ export interface LocalNode {
   view (): NodeView
   /** The part of the view that every response contains; cheaper than `view`. */
   clusterStatus (): ClusterStatus & Pick<NodeView, 'appliedIndex' | 'phase'> & { readonly shutOut?: boolean }
+  /** All broken links on a voter; on another node its own. */
+  brokenLinks (): readonly BrokenLink[]
+  /** The leader, even if only other voters reach it. */
+  workingLeader (): NodeId | null
   /** The applied state itself, which callers must not modify. */
   control (): Applied
   /** Why the leader would refuse a draft in this state; null when it would not. */

@@ -18,7 +18,7 @@ const NAMES_MAX = 16
 /** Missing capabilities that a status lists. */
 const UNMET_MAX = 16
 
-export function statusOf (source: Pick<StatusSource, 'node'>): Status {
+export function statusOf (source: Pick<StatusSource, 'node'>, links = source.node.brokenLinks()): Status {
   const view = source.node.view()
   const {
     self, name, phase, cluster, epoch, lineage, degraded, degradedReason, leader, term, commitIndex, appliedIndex,
@@ -30,7 +30,7 @@ export function statusOf (source: Pick<StatusSource, 'node'>): Status {
     id: self, name, phase, health: healthOf(view), cluster, epoch, lineage, degraded, degradedReason, leader,
     term, firstIndex: source.node.firstIndex(), commitIndex, appliedIndex, lastIndex, snapshotIndex, stateHash,
     source: { ...view.source },
-    quorum: quorumOf(view),
+    quorum: quorumOf(view, links),
     members: membersOf(view),
     unmet: unmetNow(source),
     addressErrors: addressErrorsOf(view, source.node.agentStatus()),

@@ -11,6 +11,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' more-problems': {"about":["cluster","node","role"],"reporter":"own-node","hidesOthers":true},
   ' problems-unknown': {"about":["node","role"],"reporter":"own-node","hidesOthers":true},
   ' unconfirmed': {"about":["node","role","cluster"],"reporter":"voter","hidesOthers":true},
+  ' link-broken': {"about":["node"],"reporter":"voter"},
   ' cluster-size': {"about":["cluster"],"reporter":"voter"},
   ' rotation-unfinished': {"about":["secrets"],"reporter":"voter","adminOnly":true},
   ' recovery-key-unseen': {"about":["secrets"],"reporter":"voter","adminOnly":true},

@@ -167,6 +167,8 @@ function notes (status: Status, meta: Meta, style: Style): Array<readonly [strin
   if (status.degraded) found.push(['degraded', paint(style, 'red', printable(status.degradedReason))])
   if (status.quorum.voters === 2 && status.quorum.reachable === 2)
     found.push(['quorum', `two voters survive no failure ${arrow} hivemind cp add NODE`])
+  for (const pair of status.quorum.brokenLinks ?? [])
+    found.push(['quorum', paint(style, 'yellow', printable(`voters ${pair.join(' and ')} do not reach each other`))])
   if (status.repair !== null)
     found.push([
       'repair',

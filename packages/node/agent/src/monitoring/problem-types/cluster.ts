@@ -9,6 +9,12 @@ export interface UnknownProblems {
   readonly isMistake?: boolean
 }
 
+export interface BrokenLinks {
+  readonly voter: string
+  readonly addresses: readonly string[]
+  readonly others: readonly string[]
+}
+
 export const NAMES_SHOWN = 3
 
 export const someNames = (names: readonly string[]): string =>
@@ -61,6 +67,19 @@ export const CLUSTER_TYPES = {
         step('If it lasts, see ', hivemind`node show ${what.node}`)
       ]
     }
+  }),
+
+  'link-broken': defineProblem({
+    about: ['node'], reporter: 'voter', severity: 'warning', afterMs: 4_500,
+    meaning: 'A voter and another node both run, but [have no connection](../internals/membership.md#broken-links).',
+    advice: 'Repair the network between them. If a voter is behind NAT, give its vote to another node.',
+    cause: ({ voter, others }: BrokenLinks) => `voter ${voter} has no connection to ${someNames(others)}: ` +
+      'while one end of a broken link leads, the other cannot write',
+    remedy: ({ voter, addresses, others }) => [
+      step(`Let ${someNames(others)} reach ${voter} at ${addresses[0] ?? 'its address'}: check the firewalls and ` +
+        'routes in both directions.'),
+      step(`If ${voter} is behind NAT, move its vote: `, hivemind`cp replace ${voter} NEW`)
+    ]
   }),
 
   'cluster-size': defineProblem({

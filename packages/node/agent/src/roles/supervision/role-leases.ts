@@ -8,7 +8,7 @@
  * All times are milliseconds since the system started (`bootMs`).
  */
 import type { NodeId } from '@hivemind/base'
-import { type Control, fenceOf, type Role } from '@hivemind/control'
+import { type Control, fenceOf, needsLease, type Role } from '@hivemind/control'
 import type { NodeServices } from '../process/node-services.ts'
 
 /** Longer than an election on a busy node, so that a change of the leader stops no role. */
@@ -42,8 +42,7 @@ interface Predecessor {
   readonly isAsked: boolean
 }
 
-/** Whether two holders at once would be a fault: not if all nodes hold the role, or it works without a quorum. */
-export const needsLease = ({ holders, degraded }: Role): boolean => holders > 0 && degraded === 'stop'
+export { needsLease }
 
 export class RoleLeases {
   readonly #options: RoleLeasesOptions

@@ -26,6 +26,9 @@ export const cpPeers = defineCommand({
   }
 })
 
+const cutOffText = (others: ReadonlyArray<{ readonly name: string }>): string =>
+  `cut off from ${others.length > 3 ? `${others.length} nodes` : others.map(({ name }) => name).join(', ')}`
+
 const peerTable = (peers: readonly ControlPlanePeer[], style: Style): string =>
   renderTable({
     columns: [
@@ -36,7 +39,7 @@ const peerTable = (peers: readonly ControlPlanePeer[], style: Style): string =>
       peer.name,
       peer.standing === 'leader' ? { text: 'leader', paint: 'green' } : peer.standing,
       membershipText(peer),
-      conditionWord(peer.condition),
+      peer.cutOff === undefined ? conditionWord(peer.condition) : { text: cutOffText(peer.cutOff), paint: 'yellow' },
       peer.match ?? '-',
       peer.lag === null ? '-' : formatCount(peer.lag),
       peer.id
@@ -59,6 +62,7 @@ export const cpAdd = defineCommand({
   async run ({ operands: [name = ''], options }, context) {
     const client = await context.client()
     const reply = await client.call('control-plane-add', { params: { name }, body: reasonOf(options.reason) })
+    for (const warning of reply.item.warnings ?? []) context.progress.print(`warning: ${warning}`)
     if (!options.detach) await waitForVoterChange(context, client, reply.item.member, 'voter', options.wait)
     showWritten(
       context,
@@ -130,6 +134,7 @@ export const cpReplace = defineCommand({
     const { member, by: successor } = reply?.item ?? {
       member: found.item, by: (await client.call('member-show', { params: { name: by } })).item
     }
+    for (const warning of reply?.item.warnings ?? []) context.progress.print(`warning: ${warning}`)
     if (!options.detach) {
       await waitForVoterChange(context, client, successor, 'voter', options.wait)
       await waitForVoterChange(context, client, member, 'none', options.wait)

@@ -16,7 +16,13 @@ const controlPlanePeer = z.object({
     description: 'Last index known to match the log of the leader; null unless this agent is the leader.'
   }),
   lag: z.int().min(0).nullable().meta({ description: 'Number of missing entries; null if `match` is null.' }),
-  self: z.boolean()
+  self: z.boolean(),
+  connected: z.boolean().optional().meta({
+    description: 'Whether this agent has a connection to it. Releases before 0.1.5 do not send it.'
+  }),
+  cutOff: z.array(z.object({ id: nodeId, name: z.string() })).optional().meta({
+    description: 'Running members to which its link is broken, as far as this agent knows; absent if there are none.'
+  })
 }).meta({ id: 'ControlPlanePeer' })
 export type ControlPlanePeer = z.output<typeof controlPlanePeer>
 
@@ -30,8 +36,14 @@ const controlPlaneLoad = z.object({
 }).meta({ id: 'ControlPlaneLoad' })
 export type ControlPlaneLoad = z.output<typeof controlPlaneLoad>
 
+const added = memberWritten.extend({
+  warnings: z.array(z.string()).optional().meta({
+    description: 'Present if the new voter is behind NAT, or has no connection to another voter.'
+  })
+}).meta({ id: 'VoterAdded' })
+
 /** `member` is the old voter, `by` the new one. */
-const replaced = memberWritten
+const replaced = added
   .extend({ by: z.object({ id: nodeId, name: z.string() }) })
   .meta({ id: 'VoterReplaced' })
 
@@ -67,7 +79,7 @@ export const routes = {
     permission: 'admin',
     params: byName,
     body: reasonBody,
-    response: one('VoterWanted', memberWritten),
+    response: one('VoterWanted', added),
     errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
   },
 

@@ -33,7 +33,10 @@ const quorum = z.object({
   voters: count,
   needed: count,
   reachable: count.meta({ description: 'Voters that are reachable for this agent, including itself.' }),
-  tolerates: count.meta({ description: 'Number of voters that can still fail without losing the quorum.' })
+  tolerates: count.meta({ description: 'Number of voters that can still fail without losing the quorum.' }),
+  brokenLinks: z.array(z.array(z.string())).optional().meta({
+    description: 'Names of each pair of running voters that have no connection; absent if there is none.'
+  })
 }).meta({ id: 'Quorum' })
 
 export const status = z.object({

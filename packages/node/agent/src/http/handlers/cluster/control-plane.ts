@@ -3,8 +3,9 @@ import { setImmediate } from 'node:timers/promises'
 import type { ControlPlanePeer, MemberWritten } from '@hivemind/api'
 import { type ErrorDetails, HivemindError, type NodeId } from '@hivemind/base'
 import { errorFromCode } from '@hivemind/control'
-import { isReached, type MemberView, type NodeView, upstreamOf } from '@hivemind/kernel'
+import { cutOffFrom, isReached, type MemberView, type NodeView, upstreamOf } from '@hivemind/kernel'
 import { type AnyCall, type HandlersOf, list, one } from '../../call/call.ts'
+import { votersMissedBy } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, draft, proposeOne, requestAnswer } from '../../call/write-commands.ts'
 import { writeMember } from './members.ts'
@@ -17,10 +18,14 @@ export const handlers: HandlersOf<'control-plane'> = {
     const remote = call.query.lag === 'true' ? await call.reads.fromLeader('control-plane-list', call) : null
     const view = call.node.view()
     const counted = view.members.filter(({ raft, wanted }) => raft !== 'none' || wanted === 'voter')
+    const links = call.node.brokenLinks()
+    const open = new Set(call.node.agentStatus().peers.filter(({ connected }) => connected).map(({ id }) => id))
+    const named = (id: NodeId) => ({ id, name: call.node.control().members.get(id)?.name ?? id })
     return list(call, 'ControlPlanePeerList', counted.map(member => {
       const peer = peerOf(member, view)
-      const { match, lag } = remote?.items.find(({ id }) => id === peer.id) ?? peer
-      return { ...peer, match, lag }
+      const { match, lag, cutOff = cutOffFrom(links, member.id).map(named) } =
+        remote?.items.find(({ id }) => id === peer.id) ?? peer
+      return { ...peer, match, lag, connected: peer.self || open.has(member.id), ...cutOff.length > 0 && { cutOff } }
     }))
   },
 
@@ -42,7 +47,9 @@ export const handlers: HandlersOf<'control-plane'> = {
 
   async 'control-plane-add' (call) {
     const member = await memberNamed(call, call.params.name)
-    return one(call, 'VoterWanted', await writeMember(call, 'voter-wanted', member, call.body.reason), 'linearizable')
+    const warnings = await voterWarnings(call, member)
+    const written = await writeMember(call, 'voter-wanted', member, call.body.reason)
+    return one(call, 'VoterWanted', { ...written, ...warnings }, 'linearizable')
   },
 
   async 'control-plane-remove' (call) {
@@ -59,8 +66,9 @@ export const handlers: HandlersOf<'control-plane'> = {
     // The leader would give up on an unreachable replacement, so do not risk a voter that may still work.
     if (by.condition === 'unreachable')
       throw new HivemindError(errorFromCode('HIVE_VOTER_UNREACHABLE', `"${by.name}" is unreachable from here`))
+    const warnings = await voterWarnings(call, by, member)
     const written = await writeReplacement(call, member, by, call.body.reason)
-    return one(call, 'VoterReplaced', { ...written, by: { id: by.id, name: by.name } }, 'linearizable')
+    return one(call, 'VoterReplaced', { ...written, ...warnings, by: { id: by.id, name: by.name } }, 'linearizable')
   },
 
   async 'control-plane-transfer' (call) {
@@ -79,6 +87,21 @@ export const handlers: HandlersOf<'control-plane'> = {
     const name = call.node.view().members.find(({ id }) => id === leader)?.name ?? ''
     return one(call, 'LeadershipTransferred', { leader: { id: leader, name } }, 'linearizable')
   }
+}
+
+/** Why a member would be a poor voter. They are no refusal, because even such a voter may save a quorum. */
+async function voterWarnings (
+  call: AnyCall, { id, name }: MemberView, replaced?: MemberView
+): Promise<{ warnings?: string[] }> {
+  const missed = (await votersMissedBy(call, id)).filter(voter => voter !== replaced?.name)
+  const warnings: string[] = []
+  if (missed.length > 0)
+    warnings.push(`${name} has no connection to ${missed.join(', ')}. Until all voters reach each other, the cluster ` +
+      'may tolerate fewer failures than their number suggests.')
+  if (call.node.behindNat().has(id))
+    warnings.push(`${name} is behind NAT and should not vote, because other nodes cannot connect to it. ` +
+      `To take its vote back: hivemind cp remove ${name}`)
+  return warnings.length === 0 ? {} : { warnings }
 }
 
 /** The error when too few of the other voters can be reached to have a quorum without this one. */

@@ -1,16 +1,18 @@
 /** The handler for draining a member, which moves its roles to other members. */
 
+import type { NodeId } from '@hivemind/base'
 import { fenceOf } from '@hivemind/control'
 import { obstacleToHolding } from '@hivemind/kernel'
 import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
+import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'
 
-function hasSuccessor ({ node }: AnyCall, name: string): boolean {
+function hasSuccessor ({ node }: AnyCall, name: string, cutOff: readonly NodeId[]): boolean {
   const control = node.control()
   const role = control.roles.get(name)
   return role !== undefined && [...control.members.keys()]
-    .some(id => fenceOf(control, name, id) === null && obstacleToHolding(control, role, id) === null)
+    .some(id => fenceOf(control, name, id) === null && obstacleToHolding(control, role, id, cutOff) === null)
 }
 
 export const handlers: HandlersOf<'drain'> = {
@@ -18,7 +20,8 @@ export const handlers: HandlersOf<'drain'> = {
     const { draining, dryRun, reason } = call.body
     const { id, name } = await memberNamed(call, call.params.name)
     const held = [...call.node.control().grants.values()].filter(({ member }) => member === id).map(({ role }) => role)
-    const staying = held.filter(role => !hasSuccessor(call, role))
+    const cutOff = await cutOffFromLeader(call)
+    const staying = held.filter(role => !hasSuccessor(call, role, cutOff))
     const fact = draft(call, 'member-drained', { member: id, draining }, { reason })
     const place = dryRun ? null : await proposeOne(call, fact)
     return one(call, 'MemberDrained', { place, member: { id, name }, draining, roles: held, staying }, 'linearizable')

@@ -5,6 +5,7 @@ import { checkVoterOnly, errorFromCode, fenceOf, grantsOf, type Role } from '@hi
 import { obstacleToHolding } from '@hivemind/kernel'
 import { explainRefusedMove } from '../../../compat.ts'
 import { type AnyCall, type Call, type HandlersOf, one } from '../../call/call.ts'
+import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, draft, earlierPosition, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { requireRole } from './roles.ts'
@@ -37,7 +38,7 @@ export const handlers: HandlersOf<'role-holders'> = {
       throw badRequest(`role ${name} runs on all of its nodes, so it cannot move`, hint)
     }
     const target = await memberNamed(call, to)
-    const obstacle = obstacleToHolding(node.control(), role, target.id)
+    const obstacle = obstacleToHolding(node.control(), role, target.id, await cutOffFromLeader(call))
     if (obstacle !== null) {
       const hint = `Choose another node. Those of the role are in: hivemind role show ${name}.`
       throw badRequest(`role ${name} cannot move: ${target.name} ${obstacle}`, hint)

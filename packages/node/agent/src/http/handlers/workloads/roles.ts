@@ -3,13 +3,14 @@ import { type Role as ApiRole, errorOf } from '@hivemind/api'
 import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {
-  copySource, type EntryBodies, errorFromCode, fenceOf, grantsOf, holdersOf, isSameSchema, isUnreachable,
-  missingCapabilities, type Placement, type Role, type RoleUpdate, runsOn
+  copySource, type EntryBodies, errorFromCode, fenceOf, grantsOf, holdersOf, isSameSchema,
+  missingCapabilities, needsLease, type Placement, type Role, type RoleUpdate, runsOn, workingHolders
 } from '@hivemind/control'
 import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
 import { changedParts } from '../../../roles/code/manifest-changes.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
+import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { adoptKinds, kindsToAdopt, withoutKinds } from './kind-adoption.ts'
@@ -22,14 +23,16 @@ const HOLDERS_SHOWN = 100
 type Settings = Call<'role-enable'>['body']['config']
 
 export const handlers: HandlersOf<'roles'> = {
-  'role-list' (call) {
-    const roles = [...call.node.control().roles.values()].map(role => roleOf(call, role))
+  async 'role-list' (call) {
+    const cutOff = [...call.node.control().roles.values()].some(needsLease) ? await cutOffFromLeader(call) : []
+    const roles = [...call.node.control().roles.values()].map(role => roleOf(call, role, cutOff))
     return list(call, 'RoleList', call.caller.scope === undefined ? roles : roles.map(withoutDetails))
   },
 
   async 'role-show' (call) {
     if (!call.node.control().roles.has(call.params.name)) await catchUp(call)
-    return one(call, 'Role', roleOf(call, requireRole(call, call.params.name)))
+    const cutOff = needsLease(requireRole(call, call.params.name)) ? await cutOffFromLeader(call) : []
+    return one(call, 'Role', roleOf(call, requireRole(call, call.params.name), cutOff))
   },
 
   /** Also enables the companion of a shipped role, which is a second role that it needs, unless that is enabled. */
@@ -191,7 +194,7 @@ function updateOf (
   }
 }
 
-function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role): ApiRole {
+function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role, cutOff: readonly NodeId[]): ApiRole {
   const control = node.control()
   const {
     id: name, members, update, previous, changedAt, grantedIndex: _granted, watches: _watches, publishes: _publishes,
@@ -201,6 +204,7 @@ function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role): ApiRole {
   const holders = role.holders > 0
     ? grantsOf(control, name).map(({ member }) => member)
     : [...control.members.keys()].filter(id => runsOn(control, role, id)).slice(0, HOLDERS_SHOWN)
+  const working = new Set(workingHolders(control, role, cutOff))
   const here = node.roleStatus(name)
   return {
     ...rest,
@@ -223,9 +227,9 @@ function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role): ApiRole {
     code: role.source.type === 'archive' ? node.roleCode.usage(role.source.at) : null,
     previous: previous === undefined ? null : structuredClone(previous) as ApiRole['previous'],
     update: update === undefined ? null : updateOf(update, holdersOf(control, role), nameOf),
-    holdingCount: holdersOf(control, role).length,
+    holdingCount: working.size,
     holding: holders.map(id => ({
-      id, name: nameOf(id), fence: fenceOf(control, name, id) ?? 0, reachable: !isUnreachable(control, id)
+      id, name: nameOf(id), fence: fenceOf(control, name, id) ?? 0, reachable: working.has(id)
     })),
     here: here === null ? null : hereOf(here)
   }

@@ -1,0 +1,68 @@
+/**
+ * Goal: a link that stays broken moves roles, and every node says so. Method: three voters and two other members in
+ * network namespaces. The voter `c` and the member `d` drop the packets of the leader `a`.
+ */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { Cleanup } from '../support/cleanup.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { Network, networkUnavailable } from '../support/host-network.ts'
+
+const HOSTS = [...'abcde']
+
+const sourceOf = (name: string, degraded: string): string => `import { defineRole } from '@hivemind/role'
+import { z } from 'zod'
+export const role = defineRole({
+  name: '${name}', version: '1.0.0', holders: 'one', degraded: '${degraded}', config: z.object({}),
+  select: () => 0, reconcile () {}
+})
+`
+
+t.test('a cluster works around broken links, and names them', { skip: networkUnavailable() }, async t => {
+  const cleanup = new Cleanup()
+  t.teardown(() => cleanup.run())
+  const network = new Network(cleanup, HOSTS)
+  const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
+  t.teardown(() => fleet.stop())
+  const type = async (on: string, line: string) => await fleet.run(on, line.split(' '))
+  const roleOn = async (on: string, name: string) =>
+    (await fleet.agent(on).client.call('role-list')).items.find(role => role.name === name)
+  await fleet.voters(3)
+  for (const name of 'de') await fleet.join(name, 'a')
+  const directory = t.testdir()
+  for (const [name, degraded, nodes] of [
+    ['leased', 'stop', 'c,e'], ['unleased', 'continue', 'c,e'], ['pinned', 'stop', 'd']
+  ] as const) {
+    const file = join(directory, `${name}.ts`)
+    writeFileSync(file, sourceOf(name, degraded))
+    expectOk(await type('a', `role enable ${file} --on ${nodes}`))
+    expectOk(await type('a', `role move ${name} ${nodes[0]}`))
+  }
+  expectOk(await type('a', 'cp transfer a'))
+
+  // While `b` has a broken link too, no voter is a better leader.
+  network.cut([['a', 'c'], ['a', 'd'], ['b', 'd']])
+  for (const name of ['leased', 'unleased']) {
+    await until(`${name} to run on e alone`, async () =>
+      (await roleOn('e', name))?.here?.state === 'ready' && (await roleOn('c', name))?.here === null)
+  }
+  for (const on of 'abce') {
+    await until(`${on} to name the link`, async () =>
+      /voter (a has no connection to c|c has no connection to a)/.test((await type(on, 'problems')).stdout))
+    t.match((await type(on, 'status')).stdout, /tolerates 0 failures.*voters a and c do not reach each other/s, on)
+  }
+  t.match((await type('c', 'status')).stdout, 'c does not reach the leader a, which other voters follow')
+  await until('e to count no holder on d', async () => (await roleOn('e', 'pinned'))?.holdingCount === 0)
+  t.match((await type('b', 'role move leased c')).stderr, 'c does not reach the leader')
+  t.match((await type('e', 'cp peers')).stdout, /^c .* cut off from a/m)
+
+  network.cut([['a', 'c'], ['a', 'd']])
+  await until('b to lead', async () => (await fleet.agent('c').client.status()).leader?.name === 'b')
+  await until('the role to run on d again', async () => (await roleOn('d', 'pinned'))?.here?.state === 'ready')
+  t.notMatch(expectOk(await type('b', 'cp add e')).stderr, 'has no connection')
+  t.match(expectOk(await type('b', 'cp add d')).stderr, 'warning: d has no connection to a.')
+
+  network.cut([])
+  await until('the problems to end', async () => (await type('b', 'status')).stdout.includes('HEALTHY'))
+})
