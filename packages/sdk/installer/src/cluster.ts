@@ -6,7 +6,7 @@ import { type Machine, type Surveyed, surveyMachines, type Tools } from './machi
 
 const member = z.object({
   id: z.string(), name: z.string(), addresses: z.array(z.string()), version: z.string(), wanted: z.string(),
-  condition: z.string(), tags: z.record(z.string(), z.string()).optional()
+  condition: z.string(), tags: z.record(z.string(), z.string()).optional(), behindNat: z.boolean().optional()
 })
 export type Member = z.output<typeof member>
 
@@ -31,6 +31,7 @@ export interface Cluster {
 }
 
 export const isUp = ({ condition }: Member): boolean => condition !== 'unreachable' && condition !== 'unknown'
+export const isDialable = (one: Member): boolean => isUp(one) && one.behindNat !== true
 export const isVoter = ({ wanted }: Member): boolean => wanted === 'voter'
 export const isOfPool = ({ tags }: Member): boolean => tags?.['pool'] !== undefined
 export const hostsOf = ({ addresses }: Member): string[] => addresses.map(address => parseHostPort(address).host)

@@ -15,6 +15,12 @@ const clusterOf = (letters: string, change: Partial<Survey> = {}): NonNullable<I
   machines: [...letters.toLowerCase()].map(name => installed(name, change))
 })
 
+t.test('a member behind NAT is not made a voter', async t => {
+  const members = [member('a', { wanted: 'voter' }), member('b', { wanted: 'member', behindNat: true })]
+  const { nodes, promotions } = plan({ named: [empty('c')], cluster: { ...clusterOf('Ab'), members } })
+  t.strictSame([promotions, nodes.map(({ isVoter }) => isVoter)], [[], [false]])
+})
+
 t.test('the number of voters ends odd, wherever an earlier run has stopped', async t => {
   for (const [before, added, voters] of [
     ['', 'a', 'a'], ['', 'ab', 'a'], ['', 'abc', 'abc'], ['', 'abcde', 'abc'], ['A', 'bcd', 'bc'], ['AB', 'cd', 'c'],

@@ -1,7 +1,7 @@
 /** Performs the plan of a setup: firewalls, packages, the first node, the others, and last the context. */
 import { withPort } from '@hivemind/base'
 import * as z from 'zod'
-import { isUp, listMembers } from '../cluster.ts'
+import { isDialable, listMembers } from '../cluster.ts'
 import { INSTALL_PACKAGE, loadPackages, receivePackage } from '../debian-package.ts'
 import { failure } from '../errors.ts'
 import { type Machine, onEach, type Tools } from '../machine/machine.ts'
@@ -28,6 +28,7 @@ export interface SetupKeeper {
 
 const withKey = itemOf({ recoveryKey: z.string() })
 const withCluster = itemOf({ cluster: z.object({ id: z.string() }) })
+const withWarnings = itemOf({ warnings: z.array(z.string()).default([]) })
 const PEERS_MAX = 3
 
 /** @returns the ID of the cluster @throws {HivemindError} HIVE_INSTALL_FAILED */
@@ -51,10 +52,12 @@ export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: To
   }
   const cluster = inventory.cluster?.id ?? (await gateway.ask(['status'], withCluster)).item.cluster.id
   for (const name of promotions) {
-    await gateway.change([`hivemind cp add ${quoted(name)}`])
+    const output = await gateway.change([`hivemind cp add ${quoted(name)} >&3`])
     reporter.done(`${name}: became a voter`)
+    for (const warning of gateway.read(output, withWarnings).item.warnings) reporter.hint(`warning: ${warning}`)
   }
-  const peers = (await listMembers(gateway)).filter(isUp).flatMap(({ addresses }) => addresses).slice(0, PEERS_MAX)
+  const peers = (await listMembers(gateway)).filter(isDialable).flatMap(({ addresses }) => addresses)
+    .slice(0, PEERS_MAX)
   for (const node of nodes.filter(({ action }) => action === 'join')) {
     reporter.step(`${node.name}: joining`)
     await joinCluster(node, gateway, [...peers, '--cluster', cluster])

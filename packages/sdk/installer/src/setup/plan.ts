@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net'
 import { formatSize, isOlder } from '@hivemind/base'
-import { hostsOf, isUp, type Member, machineOf } from '../cluster.ts'
+import { hostsOf, isDialable, isUp, type Member, machineOf } from '../cluster.ts'
 import { ARCHITECTURES, type PackageFacts, sourceFor } from '../debian-package.ts'
 import type { Shortage } from '../machine/apt.ts'
 import type { Surveyed } from '../machine/machine.ts'
@@ -94,7 +94,7 @@ export function planSetup<One extends Surveyed> (inventory: Inventory<One>): Set
     }
   })
   const promotions = members
-    .filter(one => one.wanted !== 'voter' && isUp(one) && machineOf(one, cluster?.machines ?? []))
+    .filter(one => one.wanted !== 'voter' && isDialable(one) && machineOf(one, cluster?.machines ?? []))
     .slice(0, Math.max(0, seats - newcomers.length))
     .map(({ name }) => name)
   // Two voters are worse than one, so either all seats are filled or none.

@@ -1,5 +1,5 @@
 /** Looks at the machines, their cluster and the package, and makes the plan. It changes nothing. */
-import { type Cluster, findCluster, isUp, isVoter, type KnownCluster, machineOf } from '../cluster.ts'
+import { type Cluster, findCluster, isDialable, isUp, isVoter, type KnownCluster, machineOf } from '../cluster.ts'
 import {
   type Checkout,
   checkoutPackages,
@@ -89,7 +89,7 @@ export async function probeCluster (named: readonly Machine[], cluster: Cluster 
   // A machine that is named twice can listen only once. The plan refuses it.
   const distinct = new Map(named.map(machine => [machine.survey.identity, machine]))
   const empty = [...distinct.values()].filter(({ survey }) => survey.agent === null)
-  return await probeLinks([...empty, ...cluster?.machines ?? []], cluster?.members.filter(isUp) ?? [])
+  return await probeLinks([...empty, ...cluster?.machines ?? []], cluster?.members.filter(isDialable) ?? [])
 }
 
 async function findShortages (named: readonly Machine[], more: readonly string[]): Promise<Map<string, Shortage>> {
