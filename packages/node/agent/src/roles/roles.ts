@@ -6,7 +6,7 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
-import { type Control, fenceOf, type Role, runsOn } from '@hivemind/control'
+import { type Control, fenceOf, type Role, runsOn, needsLease } from '@hivemind/control'
 import {
   bootMs, CHECK_REQUEST, type HeldRoleProgress, type ReleaseReason, type ResourceRow, roleErrorOf
 } from '@hivemind/role/protocol'
@@ -32,7 +32,7 @@ import { RoleReports } from './role-reports.ts'
 import { RollingUpdate } from './rolling-update.ts'
 import { FailedRoles } from './supervision/failed-roles.ts'
 import { HeldRoles, releasedFence } from './supervision/held-roles.ts'
-import { needsLease, RoleLeases } from './supervision/role-leases.ts'
+import { RoleLeases } from './supervision/role-leases.ts'
 import { RoleSupervisor } from './supervision/role-supervisor.ts'
 import { originOfTask, TaskRunner } from './task-runner.ts'
 

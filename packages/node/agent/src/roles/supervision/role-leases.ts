@@ -42,8 +42,6 @@ interface Predecessor {
   readonly isAsked: boolean
 }
 
-export { needsLease }
-
 export class RoleLeases {
   readonly #options: RoleLeasesOptions
   readonly #confirmed = new Map<string, { readonly fence: number, readonly untilMs: number }>()
