@@ -6,7 +6,7 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
-import { type Control, fenceOf, type Role, runsOn, needsLease } from '@hivemind/control'
+import { type Control, fenceOf, needsLease, type Role, runsOn } from '@hivemind/control'
 import {
   bootMs, CHECK_REQUEST, type HeldRoleProgress, type ReleaseReason, type ResourceRow, roleErrorOf
 } from '@hivemind/role/protocol'
