@@ -13,12 +13,14 @@ import { buildPackages } from './testing/build.ts'
 import { tortureBackups } from './torture/applications/backups.ts'
 import { tortureApplications } from './torture/applications/run.ts'
 import { tortureStandbys } from './torture/applications/standbys.ts'
+import { CALENDAR_BUGS } from './torture/calendar/planted.ts'
+import { tortureCalendar } from './torture/calendar/run.ts'
 import { tortureClusters } from './torture/clusters/run.ts'
 import { FAULTS } from './torture/faults.ts'
 import { fillLog } from './torture/fill.ts'
 import { INCIDENT_NAMES, tortureIncidents } from './torture/incidents/run.ts'
 import { killCycles } from './torture/kill.ts'
-import { PLANTED_BUGS, type PlantedBug, torturePlanted } from './torture/mixed/planted.ts'
+import { PLANTED_BUGS, type Trial, torturePlanted, trialOf } from './torture/mixed/planted.ts'
 import { type Plan, tortureMixed } from './torture/mixed/run.ts'
 import { FAULT_NAMES, parseSteps } from './torture/mixed/steps.ts'
 import { torture } from './torture/run.ts'
@@ -35,6 +37,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- --mixed [--seed N] [--minutes N] [--faults LIST] [--release COMMIT]
        npm run torture -- --mixed --steps FILE [--release COMMIT]
        npm run torture -- --mixed --planted LAWS
+       npm run torture -- --calendar [--seed N | --short | --planted BUGS]
        npm run torture -- --tasks N [--targets N] [--seed N]
        npm run torture -- --requests N [--seed N]
        npm run torture -- --clusters [--seed N]
@@ -58,6 +61,9 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --steps FILE  take these steps in place of random ones
   --release COMMIT  judge the product of that commit in place of this checkout
   --planted LAWS  plant a bug against each of these laws, which the mixed run must find; all, or some of 1 to 7
+  --calendar    instead: the clocks of a whole site pass 14 months, in which a person only answers alerts.
+                Its --planted takes all, 1 for an expired certificate, or 2 for the lost usage of a removed proxy
+  --short       only the first weeks of the calendar
   --entries N   instead: fill three voters with N entries of 256 bytes, compact, and add a voter
   --tasks N     instead: run a queue of N tasks while the leader and targets are killed about 100 times
   --targets N   agents that run each task, three of them voters (default 20)
@@ -100,6 +106,8 @@ const { values } = parseArgs({
     faults: { type: 'string' },
     seed: { type: 'string' },
     mixed: { type: 'boolean' },
+    calendar: { type: 'boolean' },
+    short: { type: 'boolean' },
     steps: { type: 'string' },
     release: { type: 'string' },
     planted: { type: 'string' },
@@ -151,8 +159,10 @@ async function hurt (): Promise<number> {
 const incidentsIn = (list: string): readonly string[] =>
   list === 'all' ? INCIDENT_NAMES : list.split(',').map(name => INCIDENT_NAMES.includes(name) ? name : misused())
 
-const bugsIn = (laws: string): readonly PlantedBug[] =>
-  laws === 'all' ? PLANTED_BUGS : laws.split(',').map(law => PLANTED_BUGS[Number(law) - 1] ?? misused())
+function bugsIn (list: string): readonly Trial[] {
+  const all = values.calendar === true ? CALENDAR_BUGS : PLANTED_BUGS.map(trialOf)
+  return list === 'all' ? all : list.split(',').map(number => all[Number(number) - 1] ?? misused())
+}
 
 function mixedPlan (): Plan {
   if (values.steps !== undefined) return { steps: parseSteps(readFileSync(values.steps, 'utf8')) }
@@ -164,6 +174,7 @@ function mixedPlan (): Plan {
 async function broken (release?: OldRelease): Promise<number> {
   if (values.planted !== undefined) return await torturePlanted(say, bugsIn(values.planted))
   if (values.mixed === true) return (await tortureMixed(say, mixedPlan(), release?.hivemind)).length
+  if (values.calendar === true) return (await tortureCalendar(say, values.short === true ? 'short' : seedOf())).length
   if (values.soak === true) {
     const minutes = whole(values.minutes, 60)
     return await soak(say, { minutes, rounds: whole(values.cycles, Math.ceil(minutes * 24 / 60)) })
@@ -199,12 +210,15 @@ if (values.help === true) {
   say(USAGE)
 } else {
   if (values.setup !== undefined) prepareSetupTorture()
-  if (values.mixed !== true && (values.steps ?? values.planted ?? values.release) !== undefined) misused()
+  if (values.mixed !== true && (values.steps ?? values.release) !== undefined) misused()
+  if (values.calendar === true ? values.mixed : values.short) misused()
+  const hasMachines = values.mixed ?? values.calendar
+  if (hasMachines !== true && values.planted !== undefined) misused()
   // Its build needs the registry, which the network of the run does not reach.
   const release = values.release === undefined ? undefined : oldRelease(values.release) ?? misused()
-  const { backups, standbys, incidents, mixed } = values
-  if (isForApplications || (backups ?? standbys ?? incidents ?? mixed ?? values.soak) !== undefined)
-    enterOwnNetwork({ hidesMounts: mixed === true })
+  const { backups, standbys, incidents } = values
+  if (isForApplications || (backups ?? standbys ?? incidents ?? hasMachines ?? values.soak) !== undefined)
+    enterOwnNetwork({ hidesMounts: hasMachines === true })
   if (release === undefined) buildPackages(join(import.meta.dirname, '..'))
   process.exitCode = await broken(release) === 0 ? 0 : 1
 }

@@ -36,7 +36,7 @@ export const QUICK_PACKAGES = words(`
  * - Other parties: knot (a secondary name server), unbound (a resolver), prometheus, docker-registry, tinyproxy.
  * - Clients and tools: ansible-core, skopeo, chromium, iputils-ping, knot-dnsutils, tcpdump, bind9-dnsutils and jq
  *   (examples of the manual), fish and zsh (completion scripts).
- * - Faults: xfsprogs (power cuts, full disks), faketime (wrong clocks), strace (failing syncs).
+ * - Faults: xfsprogs (power cuts, full disks), faketime and gcc (wrong clocks), strace (failing syncs).
  * - Machines with systemd: mmdebstrap and systemd-container, for a Debian that is kept in node_modules/.cache.
  */
 export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
@@ -45,7 +45,7 @@ export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
   python3-django gunicorn haproxy python3-grpcio python3-psycopg2 ruby-sinatra ruby-sqlite3 puma
   knot unbound prometheus docker-registry tinyproxy-bin
   ansible-core skopeo chromium iputils-ping knot-dnsutils tcpdump bind9-dnsutils jq fish zsh
-  xfsprogs faketime strace
+  xfsprogs faketime gcc libc6-dev strace
   mmdebstrap systemd-container
 `)]
 

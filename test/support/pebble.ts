@@ -1,6 +1,6 @@
 /**
  * The CA pebble behind a proxy of ours, which counts its orders, and can hold back or fail requests, be away, or add
- * ARI (RFC 9773), which Debian's pebble lacks. Everything listens on 127.0.0.1.
+ * ARI (RFC 9773), which Debian's pebble lacks. By default, everything listens on 127.0.0.1.
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -20,8 +20,22 @@ export interface RenewalAnswer { readonly status?: number, readonly retryAfter?:
 /** An answer in place of pebble's, or a cut of the connection before pebble gets the request, or within its answer. */
 export type Fault = RenewalAnswer | 'cut' | 'cut-answer'
 
+/** For nodes on other hosts of a test's own network. */
+export interface RemoteUse {
+  /** Where the proxy and the name server listen. */
+  readonly address: string
+  /** The address to which all names lead. */
+  readonly balancer: string
+  /** The proxy's key and certificate, in PEM. */
+  readonly credentials: { readonly key: string, readonly cert: string }
+  /** Makes the chain that a client gets in place of pebble's. */
+  readonly reissue: (chain: string) => string
+}
+
 export class Pebble {
   readonly caFile: string
+  /** The one that the CA asks, as ADDRESS:PORT. */
+  nameServer = ''
   /** Orders that were placed. */
   orders = 0
   /** Answers requests for renewal information; null for a CA without ARI. */
@@ -31,6 +45,8 @@ export class Pebble {
   readonly replaced: string[] = []
   readonly #keyFile: string
   readonly #directory: string
+  readonly #remote: RemoteUse | undefined
+  readonly #address: string
   readonly #children: ChildProcess[] = []
   #proxy: Server | null = null
   #port = 0
@@ -40,13 +56,15 @@ export class Pebble {
   #held: RegExp | null = null
   #waiting: Array<() => void> = []
 
-  constructor (directory: string) {
+  constructor (directory: string, remote?: RemoteUse) {
+    this.#remote = remote
+    this.#address = remote?.address ?? '127.0.0.1'
     this.#directory = directory
     this.caFile = join(directory, 'ca.crt')
     this.#keyFile = join(directory, 'ca.key')
   }
 
-  get url (): string { return `https://127.0.0.1:${this.#port}/dir` }
+  get url (): string { return `https://${this.#address}:${this.#port}/dir` }
 
   /** Requests that are held back. */
   get waiting (): number { return this.#waiting.length }
@@ -68,15 +86,17 @@ export class Pebble {
     }
     const file = join(this.#directory, 'pebble.json')
     writeFileSync(file, JSON.stringify({ pebble: config }))
-    this.#spawn('pebble', ['-config', file, '-dnsserver', nameServer ?? await this.#startNameServer()])
+    this.nameServer = nameServer ?? await this.#startNameServer()
+    this.#spawn('pebble', ['-config', file, '-dnsserver', this.nameServer])
     await this.open()
     await until('pebble', async () => (await this.root()).includes('BEGIN CERTIFICATE'))
   }
 
   async #startNameServer (): Promise<string> {
-    const [address, management] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`]
+    const [address, management] = [`${this.#address}:${await freePort()}`, `127.0.0.1:${await freePort()}`]
     const off = ['-http01', '', '-https01', '', '-tlsalpn01', '', '-defaultIPv6', '']
-    this.#spawn('pebble-challtestsrv', [...off, '-dns01', address, '-management', management])
+    const target = ['-defaultIPv4', this.#remote?.balancer ?? '127.0.0.1']
+    this.#spawn('pebble-challtestsrv', [...off, ...target, '-dns01', address, '-management', management])
     return address
   }
 
@@ -88,10 +108,10 @@ export class Pebble {
   /** Answer requests again. */
   async open (): Promise<void> {
     const [key, cert] = [readFileSync(this.#keyFile), readFileSync(this.caFile)]
-    this.#proxy = createServer({ key, cert }, (asked, answer) => {
+    this.#proxy = createServer(this.#remote?.credentials ?? { key, cert }, (asked, answer) => {
       this.#answer(asked, answer).catch(() => answer.destroy())
     })
-    await new Promise<void>(resolve => this.#proxy?.listen(this.#port, '127.0.0.1', resolve))
+    await new Promise<void>(resolve => this.#proxy?.listen(this.#port, this.#address, resolve))
   }
 
   async #answer (asked: IncomingMessage, answer: ServerResponse): Promise<void> {
@@ -118,6 +138,10 @@ export class Pebble {
     if (url.startsWith('/order-plz') && found.statusCode === 201) { // It refuses some nonces on purpose.
       this.orders++
       if (replaces !== undefined) this.replaced.push(replaces)
+    }
+    if (this.#remote !== undefined && url.startsWith('/certZ/') && found.statusCode === 200) {
+      const { 'content-length': _length, ...kept } = found.headers
+      return void answer.writeHead(200, kept).end(this.#remote.reissue(String(await buffer(found))))
     }
     answer.writeHead(found.statusCode ?? 500, found.headers)
     if (fault === 'cut-answer') answer.write((await buffer(found)).subarray(0, 10), () => answer.destroy())

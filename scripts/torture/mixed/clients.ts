@@ -20,7 +20,8 @@ import { NODES } from './steps.ts'
 import { APP, DNS_NODE, OFFICE, ROLE, ROUTE, SSH_NODE, USER, VOLUME } from './workload.ts'
 
 const [PAUSE_MS, SSH_PAUSE_MS, SECONDARY_PAUSE_MS] = [2_000, 5_000, 500]
-const [ZONE, DNS_PORT, API_PORT] = ['hive.internal', 7_453, 7_443]
+const [ZONE, DNS_PORT] = ['hive.internal', 7_453]
+export const API_PORT = 7_443
 const ANSWER_MS = 5_000
 
 /** A part of the cluster that clients use. */
@@ -55,6 +56,18 @@ async function resolveAt (server: string): Promise<readonly string[]> {
   const resolver = new Resolver({ timeout: ANSWER_MS, tries: 1 })
   resolver.setServers([server])
   return await resolver.resolve4(`web.service.${ZONE}`)
+}
+
+/** They connect a user to the server outside, through the proxy on a host. */
+export function sshArguments (cluster: Cluster, user: string, host: string): readonly string[] {
+  const options = [
+    'IdentitiesOnly=yes', 'IdentityAgent=none', 'StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null',
+    'BatchMode=yes', 'LogLevel=error', 'KexAlgorithms=curve25519-sha256'
+  ]
+  return [
+    '-F', 'none', '-i', cluster.path(user), ...options.map(option => `-o${option}`),
+    '-W', cluster.outside, `ssh://nobody@${cluster.network.ip(host)}:2222`
+  ]
 }
 
 function expectRecent (heardMs: number): void {
@@ -150,14 +163,8 @@ export class Clients {
   }
 
   async logIn (user: string): Promise<void> {
-    const options = [
-      'IdentitiesOnly=yes', 'IdentityAgent=none', 'StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null',
-      'BatchMode=yes', 'LogLevel=error', 'KexAlgorithms=curve25519-sha256'
-    ]
-    const { stdout } = await run('ssh', [
-      '-F', 'none', '-i', this.#cluster.path(user), ...options.map(option => `-o${option}`),
-      '-W', this.#cluster.outside, `ssh://nobody@${this.#cluster.network.ip(SSH_NODE)}:2222`
-    ], { input: 'GET / HTTP/1.0\r\n\r\n', timeoutMs: ANSWER_MS })
+    const request = { input: 'GET / HTTP/1.0\r\n\r\n', timeoutMs: ANSWER_MS }
+    const { stdout } = await run('ssh', sshArguments(this.#cluster, user, SSH_NODE), request)
     if (!stdout.endsWith('received')) throw new Error('the target has not answered')
   }
 

@@ -22,13 +22,17 @@ export class Cluster {
   readonly #cleanup: Cleanup
   readonly #folder: string
   readonly #program: string | undefined
+  #clockOffsetSeconds = 0
 
-  /** @param program - `hivemind` of another release */
-  constructor (cleanup: Cleanup, folder: string, program?: string) {
+  /**
+   * @param program - `hivemind` of another release
+   * @param moreHosts - for machines beside the voters
+   */
+  constructor (cleanup: Cleanup, folder: string, program?: string, moreHosts: readonly string[] = []) {
     this.#program = program
     this.#cleanup = cleanup
     this.#folder = folder
-    this.network = new Network(cleanup, [...NODES, OWN], OWN)
+    this.network = new Network(cleanup, [...NODES, OWN, ...moreHosts], OWN)
     this.outside = `${this.network.ip(OWN)}:${OUTSIDE_PORT}`
   }
 
@@ -64,7 +68,14 @@ export class Cluster {
   /** It takes the place of an earlier machine of that name, which must be off. */
   async addMachine (name: string): Promise<void> {
     this.#machines.set(name, new Machine(this.#cleanup, this.network, this.#folder, name, this.#program))
+    this.machine(name).setClock(this.#clockOffsetSeconds)
     await this.machine(name).bootFirst()
+  }
+
+  /** Shift the clocks of all machines, also of those that are added later. */
+  setClocks (offsetSeconds: number): void {
+    this.#clockOffsetSeconds = offsetSeconds
+    for (const machine of this.#machines.values()) machine.setClock(offsetSeconds)
   }
 
   /** Create a token on a member. @returns the words after `join` for the new voter */
@@ -75,28 +86,42 @@ export class Cluster {
   }
 
   /** The key of the ssh user is in the file of that name. */
-  async addUser (name: string): Promise<void> {
+  async addUser (name: string, ...options: readonly string[]): Promise<void> {
     runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', this.path(name))
-    await this.prepare(NODES[0], `user add ${name}`, readFileSync(this.path(`${name}.pub`), 'utf8').trim())
+    await this.prepare(NODES[0], `user add ${name}`, readFileSync(this.path(`${name}.pub`), 'utf8').trim(), ...options)
+  }
+
+  /** Boot the voters, and let them form a cluster without roles. */
+  async form (): Promise<void> {
+    const [first, ...others] = NODES
+    await Promise.all(NODES.map(async name => await this.addMachine(name)))
+    await this.prepare(first, `init --cluster mixed --name ${first} --listen ${this.network.address(first)}`)
+    for (const name of others) await this.prepare(name, `join --name ${name}`, ...await this.invite(name, first))
+    this.write('recovery.key', JSON.parse(await this.prepare(first, 'secret rotate -o json')).item.recoveryKey)
+  }
+
+  /** @param options - of `role enable hypervisor` */
+  async enableContainers (...options: readonly string[]): Promise<void> {
+    await this.prepare(NODES[0], 'role enable hypervisor', ...options)
+    await this.prepare(NODES[0], `image import ${APP}`, this.write('image.tar', imageArchive()))
+  }
+
+  async enableBackups (): Promise<void> {
+    const repository = this.path('repository')
+    mkdirSync(repository)
+    await this.prepare(NODES[0], 'backup enable', repository, '--recovery-key-file', this.path('recovery.key'))
   }
 
   /** @param version - of the shop and of the role */
   async start (version: string): Promise<void> {
-    const [first, ...others] = NODES
-    const type = this.prepare.bind(this, first)
-    await Promise.all(NODES.map(async name => await this.addMachine(name)))
-    await type(`init --cluster mixed --name ${first} --listen ${this.network.address(first)}`)
-    for (const name of others) await this.prepare(name, `join --name ${name}`, ...await this.invite(name, first))
-    const { recoveryKey } = JSON.parse(await type('secret rotate -o json')).item
-    mkdirSync(this.path('repository'))
+    const type = this.prepare.bind(this, NODES[0])
+    await this.form()
     const deploy = async (): Promise<void> => {
-      await type('role enable hypervisor')
-      await type(`image import ${APP}`, this.write('image.tar', imageArchive()))
+      await this.enableContainers()
       await type('apply --yes -f', this.writeRelease('good', version))
     }
     const enableOthers = async (): Promise<void> => {
-      const keyFile = this.write('recovery.key', recoveryKey)
-      await type('backup enable', this.path('repository'), '--recovery-key-file', keyFile)
+      await this.enableBackups()
       const secondary = this.network.ip(OWN)
       await type(`role enable dns --on ${DNS_NODE} --set clients=0.0.0.0/0`,
         '--set', `transfer.allow=${secondary}`, '--set', `transfer.notify=${secondary}:${SECONDARY_PORT}`)

@@ -52,22 +52,38 @@ const COPIED = ['*.json', 'node_modules', 'packages', 'packaging', 'proto', 'scr
 
 type Say = (line: string) => void
 
-async function isFound (say: Say, cleanup: Cleanup, root: string, { law, steps }: PlantedBug): Promise<boolean> {
-  writeFileSync(join(root, 'steps.txt'), steps.join('\n'))
-  const words = ['--conditions=hivemind-src', 'scripts/torture.ts', '--mixed', '--steps', 'steps.txt']
+/** A bug, the run that must find it, and the line that this run then prints. */
+export interface Trial extends Mutation {
+  /** @param root - of the scratch copy. @returns the options of `torture` */
+  readonly prepare: (root: string) => readonly string[]
+  readonly finding: RegExp
+}
+
+export const trialOf = (bug: PlantedBug): Trial => ({
+  ...bug, bug: `law ${bug.law}: ${bug.bug}`, finding: new RegExp(`^VIOLATION of law ${bug.law} `),
+  prepare (root) {
+    writeFileSync(join(root, 'steps.txt'), bug.steps.join('\n'))
+    return ['--mixed', '--steps', 'steps.txt']
+  }
+})
+
+async function isFound (say: Say, cleanup: Cleanup, root: string, { prepare, finding }: Trial): Promise<boolean> {
+  const words = ['--conditions=hivemind-src', 'scripts/torture.ts', ...prepare(root)]
   const child = spawn(process.execPath, words, { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] })
   cleanup.add(() => child.kill())
   let isBroken = false
   createInterface({ input: child.stdout }).on('line', line => {
-    isBroken ||= line.startsWith(`VIOLATION of law ${law} `)
     if (!line.startsWith(' ')) say(`  ${line}`)
+    if (isBroken || !finding.test(line)) return
+    isBroken = true
+    child.kill()
   })
   await once(child, 'close')
   return isBroken
 }
 
-/** @returns how many bugs did not break their law */
-export async function torturePlanted (say: Say, bugs: readonly PlantedBug[]): Promise<number> {
+/** @returns how many bugs were not found */
+export async function torturePlanted (say: Say, bugs: readonly Trial[]): Promise<number> {
   const cleanup = new Cleanup()
   let missed = 0
   try {
@@ -80,7 +96,7 @@ export async function torturePlanted (say: Say, bugs: readonly PlantedBug[]): Pr
       writeFileSync(path, applyMutant(bug, sound))
       const wasFound = await isFound(say, cleanup, root, bug)
       writeFileSync(path, sound)
-      say(`law ${bug.law}: ${bug.bug}: ${wasFound ? 'found' : 'NOT FOUND'}`)
+      say(`${bug.bug}: ${wasFound ? 'found' : 'NOT FOUND'}`)
       if (!wasFound) missed++
     }
     return missed

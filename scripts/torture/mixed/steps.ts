@@ -64,7 +64,8 @@ function parseStep (text: string): Step {
 export const parseSteps = (text: string): readonly Step[] => text.split('\n')
   .map(line => line.replace(/#.*/, '').trim().replace(/\s+/g, ' ')).filter(line => line !== '').map(parseStep)
 
-const pick = <Item>(chance: RandomSource, items: readonly Item[]): Item => items[draw(chance, items.length)] as Item
+export const pick = <Item>(chance: RandomSource, items: readonly Item[]): Item =>
+  items[draw(chance, items.length)] as Item
 
 function drawCommand (chance: RandomSource, isCalm: boolean): string {
   const ordinary = [

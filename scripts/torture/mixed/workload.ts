@@ -57,6 +57,10 @@ export const imageArchive = (): Buffer => dockerArchive({}, [[
 
 export const commandOf = (service: string): string => `/bin/sh /serve ${service}`
 
+/** A service of a Compose file. */
+export const containerOf = (command: string): object =>
+  ({ image: APP, command, mem_limit: '32M', storage_opt: { size: '16M' }, stop_grace_period: '2s' })
+
 /** The stored variable that only this service uses. */
 export const variableOf = (service: string): string => `${service.toUpperCase()}_SETTING`
 const settingOf = (service: string): object => ({ SETTING: `\${${variableOf(service)}:-none}` })
@@ -68,8 +72,7 @@ const settingOf = (service: string): object => ({ SETTING: `\${${variableOf(serv
  * @param outside - the address to which the worker reports
  */
 export function composeFile (variant: string, version: string, outside: string): string {
-  const service = (name: string): object =>
-    ({ image: APP, command: commandOf(name), mem_limit: '32M', storage_opt: { size: '16M' }, stop_grace_period: '2s' })
+  const service = (name: string): object => containerOf(commandOf(name))
   const isRenamed = variant === 'renamed'
   const volume = isRenamed || variant === 'misnamed' ? variant : 'data'
   const hasJob = variant === 'migration'

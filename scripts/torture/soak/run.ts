@@ -91,12 +91,12 @@ function seriesOf (samples: ReadonlyArray<readonly Reading[]>, quantity: Quantit
 }
 
 /** Print all that has risen since the first round. @returns the number of leaks */
-function reportGrowth (say: Say, samples: ReadonlyArray<readonly Reading[]>): number {
+export function reportGrowth (say: Say, samples: ReadonlyArray<readonly Reading[]>, limits = LIMITS): number {
   let leaks = 0
   for (const quantity of QUANTITIES) {
     for (const [owner, values] of seriesOf(samples, quantity)) {
       const { verdict, floors } = judgeGrowth(values, TOLERANCES[quantity])
-      const [first = 0, last = 0, limit] = [values[0], values.at(-1), LIMITS[owner]]
+      const [first = 0, last = 0, limit] = [values[0], values.at(-1), limits[owner]]
       const course = `${quantity} of ${owner}: from ${rounded(first)} to ${rounded(last)}` +
         (verdict === 'unknown' ? '' : `, with the floors ${floors.map(rounded).join(', ')}: ${verdict}`)
       if (verdict === 'growing' && limit === undefined) {

@@ -18,10 +18,12 @@ export type Quantity = keyof typeof TOLERANCES
 /** The owner is a program on a node, a folder, or a kind. Readings of the same quantity and owner add up. */
 export type Reading = readonly [quantity: Quantity, owner: string, value: number]
 
+export type SampledAgent = Pick<Agent, 'name' | 'client' | 'dataDir' | 'prefix' | 'pid'>
+
 const MIB = 2 ** 20
 const linesOf = (text: string): string[] => text.split('\n').filter(line => line !== '')
 
-export async function takeSample (agents: readonly Agent[]): Promise<readonly Reading[]> {
+export async function takeSample (agents: readonly SampledAgent[]): Promise<readonly Reading[]> {
   const readings: Reading[] = []
   for (const agent of agents)
     readings.push(...ofProcesses(agent), ...await ofKernel(agent), ...await ofFiles(agent))
@@ -32,7 +34,7 @@ export async function takeSample (agents: readonly Agent[]): Promise<readonly Re
 }
 
 /** The programs in containers have other networks, and are not ours. */
-function ofProcesses (agent: Agent): Reading[] {
+function ofProcesses (agent: SampledAgent): Reading[] {
   const networkOf = (pid: number): number => statSync(`/proc/${pid}/ns/net`).ino
   const network = networkOf(agent.pid)
   return processIds().flatMap((pid): Reading[] => {
@@ -56,12 +58,12 @@ function programOf (pid: number): string {
 }
 
 /** These follow the containers, which move between the nodes, so all nodes are counted together. */
-async function ofKernel ({ dataDir, prefix: [enter = '', ...options] }: Agent): Promise<Reading[]> {
+async function ofKernel ({ dataDir, pid, prefix: [enter = '', ...options] }: SampledAgent): Promise<Reading[]> {
   const printed = async (...words: readonly string[]): Promise<string> =>
     (await run(enter, [...options, ...words])).stdout
   const countOwn = (text: string): number => linesOf(text).filter(line => line.includes(`${dataDir}/`)).length
   return [
-    ['mounts', 'the data directories', countOwn(readFileSync('/proc/self/mountinfo', 'utf8'))],
+    ['mounts', 'the data directories', countOwn(readFileSync(`/proc/${pid}/mountinfo`, 'utf8'))],
     ['devices', 'the loop driver', countOwn(await printed('losetup', '--list', '--output', 'BACK-FILE'))],
     ['devices', 'the network', linesOf(await printed('ip', '-oneline', 'link')).length],
     // Commas separate the elements of a set, which count like rules.
@@ -71,7 +73,7 @@ async function ofKernel ({ dataDir, prefix: [enter = '', ...options] }: Agent): 
 }
 
 /** Replicas and images move between the nodes, so the same folder of all nodes is one owner. */
-async function ofFiles ({ dataDir }: Agent): Promise<Reading[]> {
+async function ofFiles ({ dataDir }: SampledAgent): Promise<Reading[]> {
   const { stdout } = await run('find', [dataDir, '-ignore_readdir_race', '-xdev', '-printf', '%b %P\\n'])
   return linesOf(stdout).flatMap((line): Reading[] => {
     const [blocks, path = ''] = line.split(' ')

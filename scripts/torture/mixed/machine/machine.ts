@@ -9,12 +9,13 @@ import { once } from 'node:events'
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Client, connect } from '@hivemind/api'
-import { commandLineOf, processIds, sendSignal, statOf } from '@hivemind/system'
+import { commandLineOf, processIds, readIfAny, sendSignal, statOf } from '@hivemind/system'
 import { removeGroup } from '../../../../packages/roles/hypervisor/src/hypervisor/os/cgroups.ts'
 import { Image } from '../../../../test/faults/disk-image.ts'
 import { type Cleanup, runSystem } from '../../../../test/support/cleanup.ts'
 import { type CommandResult, run, until } from '../../../../test/support/fleet.ts'
 import type { Network } from '../../../../test/support/host-network.ts'
+import type { SampledAgent } from '../../soak/samples.ts'
 
 const HIVEMIND = join(import.meta.dirname, '../../../../packages/node/cli/bin/hivemind.js')
 const UNSHARE = ['unshare', '--pid', '--uts', '--mount-proc', '--kill-child']
@@ -61,6 +62,15 @@ export class Machine {
       this.client.close()
       this.#halt()
     })
+  }
+
+  /** Its running agent, as this process sees it. */
+  get agent (): SampledAgent {
+    const inner = readFileSync(`/proc/${this.#init}/root/run/agent.pid`, 'utf8').trim()
+    const isAgent = new RegExp(`^NSpid:.*\\t${inner}$`, 'm')
+    const pid = this.#processes().find(pid => isAgent.test(readIfAny(`/proc/${pid}/status`) ?? ''))
+    if (pid === undefined) throw new Error(`the agent of ${this.name} does not run`)
+    return { name: this.name, client: this.client, dataDir: this.#dataDir, prefix: this.#inside(), pid }
   }
 
   async boot (): Promise<void> {

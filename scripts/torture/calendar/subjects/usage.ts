@@ -1,0 +1,98 @@
+/**
+ * Users download a file through the pool's proxies at each stop. The report of every month must stay within 1 % of what
+ * they got. One user has a monthly quota and another expires, and they must be refused exactly while that applies.
+ */
+import { spawn } from 'node:child_process'
+import { buffer } from 'node:stream/consumers'
+import { monthOf } from '@hivemind/system'
+import { sshArguments } from '../../mixed/clients.ts'
+import { dayOf } from '../dates.ts'
+import { ANSWER_MS, type Site, type Subject } from '../site.ts'
+import type { Pool } from './pool.ts'
+
+/** The handshakes of ssh count too, and must be far below 1 % of this. */
+const FILE_BYTES = 16_000_000
+const QUOTA_BYTES = 2 * FILE_BYTES
+const USERS = { regular: 'ada', limited: 'bob', guest: 'eve' } as const
+
+interface ReportRow { readonly name: string, readonly bytes: number, readonly complete: boolean }
+
+export class Usage implements Subject {
+  readonly #site: Site
+  readonly #pool: Pool
+  readonly #downloads: Array<{ readonly month: string, readonly user: string, readonly bytes: number }> = []
+  /** The logins that have gone as expected on a day. Repeating them would add traffic. */
+  readonly #confirmed = new Set<string>()
+
+  constructor (site: Site, pool: Pool) {
+    this.#site = site
+    this.#pool = pool
+  }
+
+  async setUp (): Promise<void> {
+    const [site, { cluster }] = [this.#site, this.#site]
+    site.serve('file', bytes => Buffer.alloc(Number(bytes)))
+    await site.type(`role enable ssh-proxy -l pool=px --set targets=${cluster.outside}`)
+    await cluster.addUser(USERS.regular)
+    await cluster.addUser(USERS.limited, '--quota', `${QUOTA_BYTES / 1e6}MB/month`)
+    await cluster.addUser(USERS.guest, '--expires', dayOf(site.calendar.expiryMs))
+  }
+
+  async * complaints (): AsyncIterable<string> {
+    for (const user of Object.values(USERS)) {
+      for (const host of this.#pool.hosts) {
+        const mayLogIn = this.#mayLogIn(user)
+        const login = [dayOf(this.#site.now), user, host, mayLogIn].join()
+        if (this.#confirmed.has(login)) continue
+        const isAdmitted = await this.#download(user, host, 0) > 0
+        if (isAdmitted === mayLogIn) this.#confirmed.add(login)
+        else yield `${user} is ${mayLogIn ? 'refused' : 'admitted'} at ${host}`
+      }
+    }
+    for (const month of this.#site.months) yield * this.#checkReport(month)
+  }
+
+  async use (): Promise<void> {
+    for (const user of Object.values(USERS)) {
+      for (const host of this.#pool.hosts) {
+        if (!this.#mayLogIn(user)) continue
+        const bytes = await this.#download(user, host, FILE_BYTES)
+        this.#downloads.push({ month: monthOf(this.#site.now), user, bytes })
+        // The quota may end a download just before its end.
+        if (bytes < 0.99 * FILE_BYTES) throw new Error(`${user} has got only ${bytes} bytes at ${host}`)
+      }
+    }
+  }
+
+  async * #checkReport (month: string): AsyncIterable<string> {
+    const rows = await this.#site.ask<readonly ReportRow[]>('accounts', 'user-usage', { month })
+    const hasEnded = month < monthOf(this.#site.now)
+    if (hasEnded && !rows.every(({ complete }) => complete)) yield `the report of ${month} is incomplete`
+    for (const user of Object.values(USERS)) {
+      const [moved, reported] = [this.#movedBy(user, month), rows.find(({ name }) => name === user)?.bytes ?? 0]
+      // Before the month's first download, only logins have counted.
+      if (Math.abs(reported - moved) > Math.max(moved, FILE_BYTES) / 100)
+        yield `the report of ${month} has ${reported} bytes for ${user}, who has moved ${moved}`
+    }
+  }
+
+  #movedBy (user: string, month: string): number {
+    return this.#downloads.reduce((sum, one) => one.user === user && one.month === month ? sum + one.bytes : sum, 0)
+  }
+
+  #mayLogIn (user: string): boolean {
+    const { now, calendar } = this.#site
+    if (user === USERS.limited) return this.#movedBy(user, monthOf(now)) < 0.99 * QUOTA_BYTES
+    return user !== USERS.guest || now < calendar.expiryMs
+  }
+
+  /** @returns the bytes that have arrived, with the head of the answer; 0 for a user who is refused */
+  async #download (user: string, host: string, bytes: number): Promise<number> {
+    const words = sshArguments(this.#site.cluster, user, host)
+    const ssh = spawn('ssh', words, { stdio: ['pipe', 'pipe', 'ignore'], timeout: 6 * ANSWER_MS })
+    ssh.stdin.on('error', () => {}).write(`GET /file/${bytes} HTTP/1.0\r\n\r\n`)
+    const { length } = await buffer(ssh.stdout)
+    ssh.stdin.end()
+    return length
+  }
+}
