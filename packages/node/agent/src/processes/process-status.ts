@@ -8,6 +8,8 @@ export interface ProcessStatus {
   readonly version: number
   readonly pid: number | null
   readonly ends: number
+  /** Nodes before 0.1.5 do not count them. */
+  readonly restarts?: number
   readonly problem: string
 }
 
@@ -22,11 +24,12 @@ export function readStatus (facts: ReadonlyMap<string, Uint8Array>, id: string):
   const bytes = facts.get(statusKey(id))
   if (bytes === undefined) return null
   try {
-    const { state, sinceMs, version, pid, ends, problem } =
+    const { state, sinceMs, version, pid, ends, restarts, problem } =
       JSON.parse(Buffer.from(bytes).toString('utf8')) as Partial<ProcessStatus>
     if (state === undefined || !STATES.includes(state)) return null
     return {
       state, sinceMs: whole(sinceMs), version: whole(version), ends: whole(ends),
+      ...restarts !== undefined && { restarts: whole(restarts) },
       pid: pid === undefined || pid === null ? null : whole(pid), problem: String(problem ?? '').slice(0, PROBLEM_MAX)
     }
   } catch { return null }

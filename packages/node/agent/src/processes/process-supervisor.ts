@@ -41,6 +41,8 @@ interface ProcessSupervisorOptions {
   readonly crashed?: (reason: string) => void
   /** Whether the children that the process leaves behind are stopped when it exits. */
   readonly endsChildren?: boolean
+  /** Whether the check is repeated after it has passed. A role checks its own programs, in their protocol. */
+  readonly keepsChecking?: boolean
   /** How often `tick` is called. */
   readonly ticksEveryMs: number
 }
@@ -53,8 +55,9 @@ export type SupervisedProcess = Pick<Process, 'definition'> & {
 const PROBLEM_MAX = 120
 
 const desiredStateOf = (
-  { resource: { version }, definition: { wanted, restarted = 0, restarts, stop, check } }: SupervisedProcess
-): DesiredState => ({ wanted, version, restarted, restarts, stop, checks: check.type !== 'none' })
+  { resource: { version }, definition: { wanted, restarted = 0, restarts, stop, check } }: SupervisedProcess,
+  { keepsChecking = false }: ProcessSupervisorOptions
+): DesiredState => ({ wanted, version, restarted, restarts, stop, checks: check.type !== 'none', keepsChecking })
 
 export class ProcessSupervisor {
   readonly #options: ProcessSupervisorOptions
@@ -78,7 +81,7 @@ export class ProcessSupervisor {
     this.#options = options
     this.#process = process
     this.#time = new RunningTime(options.ticksEveryMs)
-    this.#lifecycle = initialLifecycle(desiredStateOf(process), this.#time.ms)
+    this.#lifecycle = initialLifecycle(desiredStateOf(process, options), this.#time.ms)
     if (process.definition.managed) this.#resume()
     this.#input({ type: 'tick' })
   }
@@ -86,7 +89,7 @@ export class ProcessSupervisor {
   update (process: SupervisedProcess): void {
     if (process.resource === this.#process.resource) return
     this.#process = process
-    this.#input({ type: 'desired', desired: desiredStateOf(process) })
+    this.#input({ type: 'desired', desired: desiredStateOf(process, this.#options) })
   }
 
   /** Stop the process because it was removed from the log. @returns whether that is done */
@@ -121,10 +124,10 @@ export class ProcessSupervisor {
 
   /** Null until it is known. */
   status (): ProcessStatus | null {
-    const { state, desired: { version }, ends, problem } = this.#lifecycle
+    const { state, desired: { version }, ends, restarts, problem } = this.#lifecycle
     if (state === null) return null
     return {
-      state, sinceMs: this.#since, version, pid: this.#identity?.pid ?? null, ends,
+      state, sinceMs: this.#since, version, pid: this.#identity?.pid ?? null, ends, restarts,
       problem: problem.slice(0, PROBLEM_MAX)
     }
   }
@@ -133,18 +136,18 @@ export class ProcessSupervisor {
   #resume (): void {
     const saved = loadState(this.#options.home)
     if (saved === null) return this.#resumeWithoutState()
-    const { version, phase, ends, problem, startedVersion, born } = saved
+    const { version, phase, ends, restarts, problem, startedVersion, born } = saved
     const lifecycle = this.#lifecycle
     const startedMs = this.#time.ms - Math.max(0, Date.now() - saved.startedMs)
-    Object.assign(lifecycle, { ends, startedVersion, startedMs })
+    Object.assign(lifecycle, { ends, restarts, startedVersion, startedMs })
     this.#startedAt = saved.startedMs
     this.#since = saved.sinceMs
     const running = born === null ? findByHome(this.#options.home) : isAlive(born) ? born : null
     if (running !== null) {
       this.#identity = running
       this.#log('adopted, it has been running since before the agent started')
-      // An online process stays online; in every other phase it must become ready, or stop, as if it had just started.
-      if (phase === 'on') Object.assign(lifecycle, { phase, state: 'ONLINE' })
+      // A process that was ready keeps its state. Any other must become ready, or stop, as if it had just started.
+      if (phase === 'on') Object.assign(lifecycle, { phase, state: problem === '' ? 'ONLINE' : 'FAILED', problem })
       else this.#input({ type: 'found', startedMs })
     } else if (phase === 'spent' && version === lifecycle.desired.version) {
       Object.assign(lifecycle, { phase, state: 'FAILED', problem })
@@ -176,12 +179,13 @@ export class ProcessSupervisor {
 
   /** Saved before a start, without a pid: if the agent dies in between, the next one looks for the process. */
   #save (isStarting = false): void {
-    const { desired, phase, ends, problem, startedVersion } = this.#lifecycle
+    const { desired, phase, ends, restarts, problem, startedVersion } = this.#lifecycle
     const { wanted, version, stop } = desired
     if (wanted === 'watched') return
     const born = isStarting ? null : this.#identity
     const state = {
-      version, phase, ends, problem, startedMs: this.#startedAt, startedVersion, sinceMs: this.#since, born, stop
+      version, phase, ends, restarts, problem, startedMs: this.#startedAt, startedVersion, sinceMs: this.#since,
+      born, stop
     }
     const text = JSON.stringify(state)
     if (text === this.#lastSaved) return
@@ -266,9 +270,11 @@ export class ProcessSupervisor {
   async #check (): Promise<void> {
     if (this.#isChecking) return
     this.#isChecking = true
+    const { startedMs } = this.#lifecycle
     const result = await checkHealth(this.#process.definition.check)
     this.#isChecking = false
-    this.#input({ type: 'checked', ...result })
+    // A result says nothing about a process that was started meanwhile.
+    if (this.#lifecycle.startedMs === startedMs) this.#input({ type: 'checked', ...result })
   }
 
   /** The children get the time to stop that the process has: a script may have exited before the server that it ran. */

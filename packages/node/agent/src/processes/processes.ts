@@ -71,7 +71,8 @@ export class Processes {
     const { self, control, log, dataDirectory } = this.#options
     const node = control().members.get(self)?.name ?? ''
     return new ProcessSupervisor({
-      node, home: join(this.#home, id), log, changed: () => this.#publish(), ticksEveryMs: TICK_MS, endsChildren: true,
+      node, home: join(this.#home, id), log, changed: () => this.#publish(), ticksEveryMs: TICK_MS,
+      endsChildren: true, keepsChecking: true,
       account: async (user, directory, program) => await accountFor(user, {
         what: 'a process', dataDirectory, directory, reads: isAbsolute(program) ? [program] : []
       })

@@ -19,6 +19,7 @@ export interface SavedState {
   readonly version: number
   readonly phase: Phase
   readonly ends: number
+  readonly restarts: number
   readonly problem: string
   readonly startedMs: number
   /** Version of the desired state under which it was started. */
@@ -50,12 +51,12 @@ export function loadState (home: string): SavedState | null {
   try {
     const state = JSON.parse(readFileSync(join(home, FILE), 'utf8')) as SavedState
     const { version, phase, ends, problem, startedMs, born, stop } = state
-    const { startedVersion = version, sinceMs = startedMs } = state
+    const { startedVersion = version, sinceMs = startedMs, restarts = 0 } = state
     const isBorn = born === null || (Number.isInteger(born.pid) && typeof born.start === 'string' &&
       typeof born.boot === 'string')
-    const numbers = [version, ends, startedMs, startedVersion, sinceMs]
+    const numbers = [version, ends, restarts, startedMs, startedVersion, sinceMs]
     if (!numbers.every(Number.isFinite) || !isBorn || !PHASES.includes(phase)) return null
-    return { version, phase, ends, problem: String(problem), startedMs, startedVersion, sinceMs, born, stop }
+    return { version, phase, ends, restarts, problem: String(problem), startedMs, startedVersion, sinceMs, born, stop }
   } catch { return null }
 }
 

@@ -18,6 +18,8 @@ export interface DesiredState {
   readonly stop: StopPolicy
   /** Whether it has a health check. Without one it is online after running for a moment. */
   readonly checks: boolean
+  /** Whether the check is repeated after it has passed. */
+  readonly keepsChecking: boolean
 }
 
 /**
@@ -40,6 +42,10 @@ export interface Lifecycle {
   nextCheckMs: number
   /** Exits in a row. */
   ends: number
+  /** Restarts after an exit, since it was last started on request. */
+  restarts: number
+  /** Failed checks in a row, since it became ready. */
+  failedChecks: number
   problem: string
 }
 
@@ -71,10 +77,13 @@ export const RECOVERY_MS = 10_000
 const DEFAULT_RESTARTS = 5
 const CHECK_MS = 500
 const WATCH_MS = 2_000
+/** A process that has become ready is checked at this interval, and is FAILED after so many failures in a row. */
+export const RECHECK_MS = 5_000
+const FAILED_CHECKS_MAX = 3
 
 export const initialLifecycle = (desired: DesiredState, nowMs: number): Lifecycle => ({
   desired, phase: 'off', state: null, startedMs: nowMs, startedVersion: 0, deadlineMs: nowMs,
-  nextCheckMs: nowMs, ends: 0, problem: ''
+  nextCheckMs: nowMs, ends: 0, restarts: 0, failedChecks: 0, problem: ''
 })
 
 /** Whether a process of it runs, as far as is known. */
@@ -106,6 +115,9 @@ function setDesired (lifecycle: Lifecycle, desired: DesiredState, nowMs: number)
   const isNewRequest = desired.version > lifecycle.desired.version
   lifecycle.desired = desired
   if (!isNewRequest) return
+  // A process that runs but fails its check can only be retried by replacing it.
+  if (lifecycle.phase === 'on' && lifecycle.state === 'FAILED')
+    lifecycle.desired = { ...desired, restarted: desired.version }
   if (lifecycle.phase === 'spent' || isRetrying(lifecycle)) {
     lifecycle.ends = 0
     if (isRunning(lifecycle)) enter(lifecycle, 'starting', 'STARTING')
@@ -145,9 +157,14 @@ function handleCheck (lifecycle: Lifecycle, { verdict, problem }: Input & { type
     const state = verdict === 'up' ? 'ONLINE' : verdict === 'dead' ? 'FAILED' : 'OFFLINE'
     return enter(lifecycle, 'off', state, problem)
   }
-  if (lifecycle.phase !== 'starting') return
-  if (verdict === 'up') enter(lifecycle, 'on', 'ONLINE')
-  else lifecycle.problem = problem
+  if (lifecycle.phase !== 'starting' && lifecycle.phase !== 'on') return
+  if (verdict === 'up') {
+    lifecycle.failedChecks = 0
+    enter(lifecycle, 'on', 'ONLINE')
+  } else if (lifecycle.phase === 'starting') lifecycle.problem = problem
+  // It is left running, because its template asks for a restart only after an exit.
+  else if (++lifecycle.failedChecks >= FAILED_CHECKS_MAX)
+    enter(lifecycle, 'on', 'FAILED', `it runs, but its check fails: ${problem || 'its pid file is missing'}`)
 }
 
 function reconcile (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
@@ -168,7 +185,7 @@ function reconcileOnline (lifecycle: Lifecycle, nowMs: number): readonly Effect[
     case 'off': return start(lifecycle, nowMs)
     case 'pausing': return nowMs >= lifecycle.deadlineMs ? start(lifecycle, nowMs) : []
     case 'starting': return needsRestart(lifecycle) ? stop(lifecycle, nowMs) : awaitReady(lifecycle, nowMs)
-    case 'on': return needsRestart(lifecycle) ? stop(lifecycle, nowMs) : []
+    case 'on': return needsRestart(lifecycle) ? stop(lifecycle, nowMs) : recheck(lifecycle, nowMs)
     case 'stopping':
     case 'killing': return awaitExit(lifecycle, nowMs) // It is started again when it has exited.
     default: return []
@@ -179,6 +196,7 @@ function reconcileOnline (lifecycle: Lifecycle, nowMs: number): readonly Effect[
 const needsRestart = ({ desired, startedVersion }: Lifecycle): boolean => startedVersion < desired.restarted
 
 function start (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
+  lifecycle.restarts = lifecycle.phase === 'pausing' && !needsRestart(lifecycle) ? lifecycle.restarts + 1 : 0
   lifecycle.startedMs = nowMs
   lifecycle.startedVersion = lifecycle.desired.version
   lifecycle.deadlineMs = nowMs + START_MS
@@ -198,6 +216,11 @@ function awaitReady (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
     return [{ type: 'kill' }] // This exit counts like any other.
   }
   return nowMs >= lifecycle.nextCheckMs ? requestCheck(lifecycle, nowMs + CHECK_MS) : []
+}
+
+function recheck (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
+  const { desired: { checks, keepsChecking }, nextCheckMs } = lifecycle
+  return checks && keepsChecking && nowMs >= nextCheckMs ? requestCheck(lifecycle, nowMs + RECHECK_MS) : []
 }
 
 function reconcileOffline (lifecycle: Lifecycle, nowMs: number): readonly Effect[] {

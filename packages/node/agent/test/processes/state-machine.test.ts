@@ -2,12 +2,12 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  type DesiredState, type Effect, type Input, initialLifecycle, isRunning, KILL_MS, type Lifecycle, RECOVERY_MS,
-  START_MS, STEADY_MS, step
+  type DesiredState, type Effect, type Input, initialLifecycle, isRunning, KILL_MS, type Lifecycle, RECHECK_MS,
+  RECOVERY_MS, START_MS, STEADY_MS, step
 } from '../../src/processes/state-machine.ts'
 
 const desired = (over: Partial<DesiredState> = {}): DesiredState => ({
-  wanted: 'online', version: 1, restarted: 0, restarts: 2, checks: false,
+  wanted: 'online', version: 1, restarted: 0, restarts: 2, checks: false, keepsChecking: true,
   stop: { signal: 'SIGTERM', ms: 1_000, kills: true }, ...over
 })
 
@@ -52,6 +52,47 @@ t.test('a process with a health check becomes ONLINE when it passes, and is kill
   t.equal(driver.tick(500), 'check')
   driver.do({ type: 'checked', verdict: 'up', problem: '' })
   t.match(driver.lifecycle, { state: 'ONLINE', problem: '' })
+})
+
+/** A process that has passed its first check. */
+function readyProcess (over: Partial<DesiredState> = {}): Driver {
+  const driver = new Driver(desired({ checks: true, ...over }))
+  driver.tick(0)
+  driver.do({ type: 'checked', verdict: 'up', problem: '' })
+  return driver
+}
+
+t.test('a ready process is FAILED after three failed checks in a row, is left running, and can recover', async t => {
+  const driver = readyProcess()
+  for (const [verdict, state] of [
+    ['down', 'ONLINE'], ['down', 'ONLINE'], ['up', 'ONLINE'], ['down', 'ONLINE'], ['dead', 'ONLINE'],
+    ['down', 'FAILED'], ['down', 'FAILED'], ['down', 'FAILED'], ['up', 'ONLINE']
+  ] as const) {
+    const effects = [driver.tick(RECHECK_MS), driver.do({ type: 'checked', verdict, problem: 'refused' })]
+    t.strictSame([...effects, driver.lifecycle.state], ['check', '', state])
+  }
+})
+
+t.test('a request to start a running process replaces it only if it is FAILED', async t => {
+  for (const [failures, effect] of [[2, ''], [3, 'SIGTERM']] as const) {
+    const driver = readyProcess()
+    for (let count = 0; count < failures; count++) driver.do({ type: 'checked', verdict: 'down', problem: '' })
+    t.equal(driver.do({ type: 'desired', desired: desired({ checks: true, version: 2 }) }), effect)
+  }
+})
+
+t.test('the program of a role is checked only until it is ready', async t => {
+  t.equal(readyProcess({ keepsChecking: false }).tick(RECHECK_MS), '')
+})
+
+t.test('restarts are counted however far apart they are, until a restart is requested', async t => {
+  const driver = readyProcess()
+  for (const expected of [1, 2, 3]) {
+    driver.end(3_600_000)
+    t.strictSame([driver.tick(250), driver.lifecycle.restarts], ['start', expected])
+  }
+  driver.do({ type: 'desired', desired: desired({ version: 2, restarted: 2 }) })
+  t.strictSame([driver.end(1), driver.lifecycle.restarts], ['start', 0])
 })
 
 t.test('a process that exits is restarted with backoff, and is FAILED after too many exits', async t => {

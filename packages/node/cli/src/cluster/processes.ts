@@ -122,11 +122,12 @@ export const processTable = (
   columns: [
     { title: 'NAME' }, { title: 'NODE' }, { title: 'ROLE' }, { title: 'MANAGED' }, { title: 'DESIRED' },
     { title: 'STATE' }, { title: 'SINCE' }, { title: 'PID', right: true }, { title: 'PORTS' },
-    { title: 'PROBLEM', cut: true }
+    { title: 'RESTARTS', right: true }, { title: 'PROBLEM', cut: true }
   ],
   rows: processes.map(process => [
     process.name, process.node || '-', process.role, process.managed ? 'yes' : 'no', process.wanted,
-    stateCell(process), ageText(style, process.since), process.pid ?? '-', portsText(process), process.problem || '-'
+    stateCell(process), ageText(style, process.since), process.pid ?? '-', portsText(process),
+    process.restarts ?? '-', process.problem || '-'
   ]),
   empty: emptyText('no processes', filters, 'add some with: hivemind process add ROLE')
 }, style)
@@ -146,6 +147,7 @@ export function processText (style: Style, process: Process): string {
     ['pid', process.pid ?? '-'],
     ...problem === '' ? [] : [['problem', printable(problem)] as const],
     ...ends === 0 ? [] : [['exits', `${ends} in a row`] as const],
+    ...process.restarts ? [['restarts', process.restarts] as const] : [],
     ['ports', portsText(process)],
     ...managed
       ? [

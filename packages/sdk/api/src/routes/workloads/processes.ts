@@ -39,6 +39,9 @@ const process = z.object({
   since: time.nullable(),
   pid: z.int().nullable(),
   ends: count.meta({ description: 'Consecutive exits within a minute of their start.' }),
+  restarts: count.optional().meta({
+    description: 'Restarts after an exit, since it was last started on request. Nodes before 0.1.5 report none.'
+  }),
   problem: z.string(),
   endpoints: z.array(z.object({ name: z.string(), port: z.int() })),
   command: z.array(z.string()).meta({ description: 'Program and arguments; empty if it is not managed.' }),

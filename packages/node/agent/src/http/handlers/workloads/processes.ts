@@ -233,6 +233,7 @@ function shownOf ({ node }: Pick<AnyCall, 'node'>, process: Process, statuses: S
     since: observed === null ? null : timeText(observed.sinceMs), pid: observed?.pid ?? null, ends: observed?.ends ?? 0,
     problem: observed?.problem ?? '', endpoints: endpoints.map(endpoint => ({ ...endpoint })), command: [...command],
     environment: { ...environmentOf(process, parentMember?.name ?? '') }, settings: { ...settings }, stop: { ...stop },
-    user, keys: [...keys], version, changedIndex, changedAt: timeText(changedAt)
+    user, keys: [...keys], version, changedIndex, changedAt: timeText(changedAt),
+    ...observed?.restarts !== undefined && { restarts: observed.restarts }
   }
 }
