@@ -81,12 +81,12 @@ t.test('commands call their routes and show the response', async t => {
     ['task retry T1', 'task-retry', /retrying T1/],
     ['task cancel T1', 'task-cancel', /cancelled T1/],
     ['task ledger --on b', 'ledger-list', /T1 +waiting, on rejoin +2/],
-    ['cron list', 'cron-list', /nightly +30 2 \* \* \* +UTC +pages fill +2026\S+ +3 +nobody was there for it/],
+    ['cron list', 'cron-list', /nightly +30 2 \* \* \* +UTC +pages fill +2026\S+ +3 +- +nobody was there for it/],
     [
       'cron show nightly', 'cron-show',
       /random delay of up to 5 m 0 s[\s\S]*any node that holds[\s\S]*missed runs +run once/
     ],
-    ['cron history nightly', 'cron-show', /^SCHEDULED[\s\S]*2026\S+ +2026\S+ +9 +- +2 +nobody was there/],
+    ['cron history nightly', 'cron-show', /^SCHEDULED[\s\S]*2026\S+ +2026\S+ +9 +- +2 +- +nobody was there/],
     ['cron add nightly @daily pages fill --any --jitter 5m', 'cron-add', /added job nightly\nindex 813/],
     ['cron remove nightly', 'cron-remove', /removed job nightly\nindex 813/],
     ['cron pause nightly', 'cron-pause', /paused job nightly\nindex 813/],

@@ -10,9 +10,9 @@ import { asksOf } from './commands.ts'
 import { config } from './config.ts'
 import { Holder } from './holder.ts'
 import { backupLosses } from './losses.ts'
-import { backupMetrics, notEnabled, problemsOf } from './monitoring/problems.ts'
+import { backupMetrics, noLongerEnabled, notEnabled, problemsOf } from './monitoring/problems.ts'
 import { resticStore } from './store.ts'
-import { READ_KINDS, READ_TOPICS, selectView } from './view.ts'
+import { CLUSTER, READ_KINDS, READ_TOPICS, selectView } from './view.ts'
 
 /** The reference manual describes the fields of these kinds. */
 export const kinds = [BACKUP_JOB, BACKUP_RECORD, BACKUP_REPOSITORY]
@@ -49,7 +49,13 @@ export const role = defineRole({
 /** For the catalogue: nobody but an admin may hide that backups fail, or that nothing carries out a schedule. */
 export const monitoring = {
   adminOnly: true,
-  serves: [{ kind: 'vm', having: 'backup', noun: 'backup schedule', list: 'volume list', problem: notEnabled() }]
+  serves: [
+    { kind: 'vm', having: 'backup', noun: 'backup schedule', list: 'volume list', problem: notEnabled() },
+    {
+      kind: BACKUP_REPOSITORY.name, where: { subject: CLUSTER }, noun: 'cluster', list: 'backup list',
+      problem: noLongerEnabled()
+    }
+  ]
 }
 
 export { problemTypes } from './monitoring/problem-types.ts'

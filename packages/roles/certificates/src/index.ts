@@ -52,4 +52,9 @@ export const role = defineRole({
   samples: [{ state: {} }]
 })
 
+/** For the catalogue: certificates expire unnoticed while no node holds this role. */
+export const monitoring = {
+  serves: [{ kind: 'certificate', noun: 'certificate', list: 'certificate list', upkeep: 'renews or watches' }]
+}
+
 export { problemTypes } from './monitoring/problem-types.ts'

@@ -68,4 +68,7 @@ export const role = defineRole({
 
 export { compat } from './compat.ts'
 
+/** For the catalogue: records do not resolve while no node holds this role. */
+export const monitoring = { serves: [{ kind: DNS_RECORD.name, noun: 'DNS record', list: 'dns records' }] }
+
 export { problemTypes } from './monitoring/problem-types.ts'

@@ -74,4 +74,12 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
 
 export const role = fleetRole(new FleetHolder())
 
+/** For the catalogue: machines go on costing money, and pools do not scale, while no node holds this role. */
+export const monitoring = {
+  serves: [
+    { kind: 'machine', noun: 'rented machine', list: 'fleet list', upkeep: 'manages' },
+    { kind: 'pool', noun: 'pool', list: 'pool list', upkeep: 'scales' }
+  ]
+}
+
 export { problemTypes } from './problem-types.ts'

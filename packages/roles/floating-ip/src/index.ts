@@ -58,4 +58,7 @@ export const role = defineRole({
   commands
 })
 
+/** For the catalogue: no interface has the addresses while no node holds this role. */
+export const monitoring = { serves: [{ kind: 'address', noun: 'floating IP', list: 'address list' }] }
+
 export { problemTypes } from './monitoring/problem-types.ts'

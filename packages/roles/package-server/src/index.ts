@@ -39,4 +39,9 @@ export const role = defineRole({
   commands
 })
 
+/** For the catalogue: new machines cannot fetch their package while no node holds this role. */
+export const monitoring = {
+  serves: [{ kind: 'package', noun: 'package', list: 'resource list --kind package', upkeep: 'offers' }]
+}
+
 export { problemTypes } from './problem-types.ts'

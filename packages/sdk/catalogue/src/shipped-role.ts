@@ -17,7 +17,7 @@ export interface Property {
   readonly default?: string
 }
 
-/** Resources that are of no use while no node holds a role. */
+/** Resources that need a node to hold a role. */
 export interface Served {
   readonly kind: string
   /** Only resources whose fields have these values count. */
@@ -27,8 +27,13 @@ export interface Served {
   /** What users call such a resource, and the command that lists them. */
   readonly noun: string
   readonly list: string
-  /** What is reported instead of the outage `unserved`, if the resources keep working without the role. */
-  readonly problem?: Pick<RaisedProblem, 'type' | 'severity' | 'remedy' | 'steps'>
+  /**
+   * For resources that keep working for a while without the role: what it does for them, as a verb such as `renews`.
+   * They get the warning `unattended` instead of the outage `unserved`.
+   */
+  readonly upkeep?: string
+  /** A problem of the role's own that is reported instead. Without a cause, the voters name the resources. */
+  readonly problem?: Pick<RaisedProblem, 'type' | 'severity' | 'remedy' | 'steps'> & { readonly cause?: string }
 }
 
 export interface ShippedRole {

@@ -1,7 +1,7 @@
 /**
- * The object index: which entries are about a node, a resource, a role or a secret, and which names removed resources
- * had. Unlike the search index it is always up to date, so that the first query of a long log is as fast as the next
- * one. Events, which most entries are, have no rows.
+ * The object index: which entries are about a node, a resource, a role, a secret or a cron job, and which names removed
+ * resources had. Unlike the search index it is always up to date, so that the first query of a long log is as fast as
+ * the next one. Events, which most entries are, have no rows.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { resourceIn } from '@hivemind/api'
@@ -21,6 +21,7 @@ const ABOUT_MEMBER: ReadonlySet<string> = new Set([
 ])
 const ABOUT_ROLE: ReadonlySet<string> =
   new Set(['role-enabled', 'role-disabled', 'role-granted', 'role-update-begun', 'role-update-decided'])
+const ABOUT_JOB: ReadonlySet<string> = new Set(['cron-added', 'cron-paused', 'cron-removed'])
 
 /** The key of the entries that give an object its name, and of those that remove it. No ID has a space. */
 export const nameKey = (name: string): string => `name ${name}`
@@ -34,6 +35,7 @@ function objectsIn ({ type, body }: Pick<Envelope, 'type' | 'body'>): readonly s
   const texts = (...values: unknown[]): string[] => values.filter(value => typeof value === 'string')
   if (ABOUT_MEMBER.has(type)) return [...texts(member, by), ...texts(name).map(nameKey)]
   if (ABOUT_ROLE.has(type)) return texts(role).map(text => `role/${text}`)
+  if (ABOUT_JOB.has(type)) return texts(id).map(text => `cron/${text}`)
   if (type === 'secret-set' || type === 'secret-removed') return texts(name).map(text => `secret/${text}`)
   if (type === 'token-created' || type === 'process-wanted') return texts(id)
   if (!['cluster-created', 'join-requested', 'join-approved', 'join-denied'].includes(type)) return []

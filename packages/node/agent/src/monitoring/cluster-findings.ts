@@ -1,6 +1,6 @@
 /** What is wrong in the cluster: nodes that are down, broken links, work that nobody does, stopped updates. Pure. */
 import { LIMITS, type NodeId } from '@hivemind/base'
-import { roleToEnable, type Served, SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
+import { type Served, SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import {
   type Control, dataOn, holdersOf, isDraining, isShutOut, isUnreachable, missingCapabilities, presentSecretKey,
   type Resource, type Role, runsOn, workingHolders
@@ -14,7 +14,7 @@ import { servingStep } from './problem-types/roles.ts'
 /** @param cutOff - the members whose link to the leader is broken */
 export const clusterFindings = (control: Control, cutOff: readonly NodeId[] = []): readonly Finding[] => [
   ...unreachableNodes(control), ...shutOutNodes(control), ...unfinishedRotation(control), ...unsupportedSize(control),
-  ...SHIPPED_ROLES.flatMap(role => unserved(control, role)),
+  ...SHIPPED_ROLES.flatMap(role => unserved(control, role)), ...unattendedKinds(control),
   ...[...control.roles.values()].flatMap(role =>
     [...missingHolder(control, role, cutOff), ...stoppedUpdate(control, role), ...missingProviders(control, role)])
 ]
@@ -84,22 +84,47 @@ function unserved (control: Control, { name, monitoring: { serves = [] } = {} }:
   const wanted = serves.map(one => ({ ...one, names: wantedResources(control, one).map(({ name }) => name) }))
     .find(({ names }) => names.length > 0)
   if (wanted === undefined) return []
-  const { noun, names, names: { length: count }, list, problem } = wanted
-  const needed = { role: name, toEnable: role === undefined ? roleToEnable(name) ?? name : null, count, noun, list }
+  const { noun, names, names: { length: count }, list, upkeep, problem } = wanted
+  const needed = { role: name, isDisabled: role === undefined, verb: upkeep ?? 'serves', count, noun, list }
   const dependsOn = SHIPPED_ROLES.filter(({ companion }) => companion === name).map(main => `role/${main.name}`)
-  const outage = finding('unserved', `role/${name}`, needed, { dependsOn })
-  if (problem === undefined) return [outage]
+  const general = finding(upkeep === undefined ? 'unserved' : 'unattended', `role/${name}`, needed, { dependsOn })
+  if (problem === undefined) return [general]
   // The role's own remedy says how to enable it, which does not help a role that only lacks a node.
   const serve = servingStep(needed)
   const advice = role !== undefined && { remedy: serve.text, steps: [serve] }
-  return [{ ...problem, ...advice, role: '', object: outage.object, cause: `${outage.cause}: ${someNames(names)}` }]
+  return [{ cause: `${general.cause}: ${someNames(names)}`, ...problem, ...advice, role: '', object: general.object }]
 }
 
-/** A team may have a kind of the same name, which no shipped role has defined and none needs to serve. */
-export function wantedResources ({ kinds, resources }: Control, { kind, where = {}, having }: Served): Resource[] {
-  if (!SHIPPED_ROLES.some(({ name }) => name === kinds.get(kind)?.role)) return []
+const isShipped = (role: string): boolean => SHIPPED_ROLES.some(({ name }) => name === role)
+
+const isWatchedByTeam = ({ roles }: Control, kind: string): boolean =>
+  [...roles.values()].some(({ id, watches }) => watches.resources.includes(kind) && !isShipped(id))
+
+/** A team's disabled role has left resources of a kind that it defined, and no other role has taken them over. */
+function unattendedKinds (control: Control): readonly Finding[] {
+  const left = [...control.kinds.values()].filter(({ id, role = '' }) =>
+    role !== '' && !control.roles.has(role) && !isShipped(role) && !isWatchedByTeam(control, id))
+  if (left.length === 0) return []
+  const byKind = Map.groupBy(control.resources.values(), ({ kind }) => kind)
+  return left.flatMap(({ id, role = '' }) => {
+    const count = byKind.get(id)?.length ?? 0
+    return count === 0 ? [] : finding('unattended', `role/${role}`, {
+      role, isDisabled: true, verb: 'manages', count, noun: `${id} resource`, list: `resource list --kind ${id}`
+    })
+  })
+}
+
+/** A team may have a kind of the same name. Without a schema, only the roles that watch a kind tell whose it is. */
+function isShippedKind (control: Control, kind: string): boolean {
+  const defined = control.kinds.get(kind)
+  if (defined !== undefined) return isShipped(defined.role ?? '')
+  return !SHIPPED_ROLES.some(({ kinds }) => kinds.some(({ name }) => name === kind)) && !isWatchedByTeam(control, kind)
+}
+
+export function wantedResources (control: Control, { kind, where = {}, having }: Served): Resource[] {
+  if (!isShippedKind(control, kind)) return []
   const conditions = Object.entries(where)
-  return [...resources.values()]
+  return [...control.resources.values()]
     .filter(one => one.kind === kind && conditions.every(([field, value]) => one.definition[field] === value))
     .filter(({ definition }) => having === undefined || definition[having] !== undefined)
 }

@@ -31,6 +31,7 @@ import { copyFindings, rollbackFindings } from './copy-findings.ts'
 import { decodeEvidence, type MissingEvidence } from './evidence/evidence-fact.ts'
 import { evidenceFindings } from './evidence/evidence-findings.ts'
 import { OwnEvidence, type RoleStatus } from './evidence/own-evidence.ts'
+import { taskFindings } from './evidence/task-findings.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { HostWatch, type HostWatchOptions } from './host/host-watch.ts'
 import { type Checks, findingsOf, Readings } from './host/readings.ts'
@@ -261,10 +262,14 @@ export class Monitor {
     const ofLog = this.knowsAll
       ? [...clusterFindings(kernel.control, cutOff), ...this.#recoveryKey.findings(kernel.control)]
       : []
+    const ofTasks = this.knowsAll ? taskFindings(kernel.control, kernel.now) : []
     // Without a quorum, the log does not tell which nodes are down, and so which of them owe evidence.
     const unconfirmed =
       this.knowsAll && !isDegraded(kernel) ? evidenceFindings(kernel.control, id => this.#evidenceOf(id)) : []
-    return [...noQuorum, ...oldLogFindings(kernel), ...linkFindings(kernel.control, links), ...ofLog, ...unconfirmed]
+    return [
+      ...noQuorum, ...oldLogFindings(kernel), ...linkFindings(kernel.control, links),
+      ...ofLog, ...ofTasks, ...unconfirmed
+    ]
   }
 
   #checks (): Checks {

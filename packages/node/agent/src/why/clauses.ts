@@ -87,6 +87,9 @@ async function actionOf (entry: Entry, object: string, history: History): Promis
       return `${entry.body.go ? 'resumed' : 'aborted'} the update of the role ${entry.body.role}`
     case 'secret-set': return `${entry.body.from === 0 ? 'created' : 'changed'} the secret ${entry.body.name}`
     case 'secret-removed': return `removed the secret ${entry.body.name}`
+    case 'cron-added': return `added the cron job ${entry.body.id}`
+    case 'cron-paused': return `${entry.body.paused ? 'paused' : 'resumed'} the cron job ${entry.body.id}`
+    case 'cron-removed': return `removed the cron job ${entry.body.id}`
     default: return `wrote an entry ${entry.type}`
   }
 }

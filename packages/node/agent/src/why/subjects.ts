@@ -8,6 +8,10 @@ import { type DependencyGraph, objectOf, partsOf } from '../monitoring/causes/gr
 const SUBJECTS_MAX = 10
 /** The latest entries of an object, among which its stories are chosen. */
 const CHANGES_MAX = 50
+/** The kinds that have a table of their own in the state, and no ID besides their name. */
+const NAMED_KINDS = ['role', 'secret', 'cron']
+
+const hasNamedKind = (object: string): boolean => NAMED_KINDS.some(kind => object.startsWith(`${kind}/`))
 
 /** An object that `hivemind why` is asked about, with the entries from which its stories are told. */
 export interface Subject {
@@ -31,25 +35,28 @@ export async function findSubjects (
   const logged = (await findLogged(text, history))
     .map(one => ({ ...one, isSuperseded: !one.exists && graph.keyOf(objectOf(one)) !== objectOf(one) }))
   const named = mentioned.filter(object => object.includes('/') && (object === text || partsOf(object).name === text))
-  const guessed = /^(role|secret)\//.test(text) ? [text] : [`role/${text}`, `secret/${text}`]
+  const guessed = hasNamedKind(text) ? [text] : NAMED_KINDS.map(kind => `${kind}/${text}`)
   const others = [...new Set([...named, ...guessed])].filter(object => !logged.some(one => objectOf(one) === object))
-  const found = await Promise.all(others.slice(0, SUBJECTS_MAX).map(async object => /^(role|secret)\//.test(object)
-    ? await roleOrSecret(object, named.includes(object), logged.length === 0, history)
+  const found = await Promise.all(others.slice(0, SUBJECTS_MAX).map(async object => hasNamedKind(object)
+    ? await namedSubject(object, named.includes(object), logged.length === 0, history)
     : await unloggedSubject(object, history, graph)))
   return [...logged, ...found.filter(one => one !== null)].slice(0, SUBJECTS_MAX)
 }
 
 /** @param isOnlyMatch - then it may also be a shipped role that was never enabled */
-async function roleOrSecret (
+async function namedSubject (
   object: string, isMentioned: boolean, isOnlyMatch: boolean, history: History
 ): Promise<Subject | null> {
   const { kind, name } = partsOf(object)
-  const present = history.node.control()[kind === 'role' ? 'roles' : 'secrets'].get(name)
+  const { roles, secrets, jobs } = history.node.control()
+  const index = kind === 'cron'
+    ? jobs.get(name)?.addedIndex
+    : (kind === 'role' ? roles : secrets).get(name)?.changedIndex
   const changes = await history.about(object, CHANGES_MAX)
   const isShipped = isOnlyMatch && kind === 'role' && enableCommandOf(name) !== undefined
-  if (present === undefined && changes.length === 0 && !isMentioned && !isShipped) return null
-  // The index of release 0.1.2 has no rows for these, but the state knows the last change.
-  return { kind, name, exists: present !== undefined, changes, lasting: present ? [present.changedIndex] : [] }
+  if (index === undefined && changes.length === 0 && !isMentioned && !isShipped) return null
+  // The index of an earlier release may have no rows for these, but the state knows the last change.
+  return { kind, name, exists: index !== undefined, changes, lasting: index === undefined ? [] : [index] }
 }
 
 /** A service has no entries of its own, so it is told by the last changes of its parts. */

@@ -1,4 +1,5 @@
-/** A resource that needs a role, while no node holds that role, is a critical problem. */
+/** A resource that needs a role, while no node holds that role, is a problem. */
+import { kindsOf, SHIPPED_ROLES } from '@hivemind/catalogue'
 import { type Kind, type Resource, type Role, start } from '@hivemind/control'
 import t from 'tap'
 import { clusterFindings } from '../../src/monitoring/cluster-findings.ts'
@@ -14,14 +15,49 @@ const findings = (kind: string, role: string, definition = {}, enabled?: Partial
 
 t.test('routes, users, applications and running guests need their roles', async t => {
   t.same(findings('route', 'nginx'), ['critical unserved role/nginx'])
-  t.same(findings('user', 'accounts'), ['critical unserved role/ssh-proxy'])
-  t.same(findings('vm', 'placement', { wanted: 'running' }), ['critical unserved role/hypervisor'])
+  t.same(findings('user', 'accounts'), ['critical unserved role/ssh-proxy', 'warning unattended role/accounts'])
+  t.same(findings('vm', 'placement', { wanted: 'running' }),
+    ['critical unserved role/hypervisor', 'warning unattended role/placement'])
   t.same(findings('hivemind-app', 'hivemind-deployer'),
     ['hivemind-deployer', 'hypervisor', 'placement'].map(role => `critical unserved role/${role}`))
 })
 
-t.test('a stopped guest needs no role, and neither does a kind of a team with the same name', async t => {
-  t.same([...findings('vm', 'placement', { wanted: 'stopped' }), ...findings('route', 'bus-planner')], [])
+t.test('a stopped guest needs no role', async t => {
+  t.same(findings('vm', 'placement', { wanted: 'stopped' }), [])
+})
+
+t.test('the kind of a team needs its own role, even if a shipped kind has the same name', async t => {
+  t.same(findings('route', 'bus-planner'), ['warning unattended role/bus-planner'])
+  t.same(findings('route', 'bus-planner', {}, { selector: 'bus=yes' }), [])
+})
+
+t.test('what keeps working for a while is a warning, and what does not is critical', async t => {
+  for (const [kind, role, problem] of [
+    ['certificate', 'certificates', 'warning unattended'], ['machine', 'fleet', 'warning unattended'],
+    ['pool', 'fleet', 'warning unattended'], ['package', 'package-server', 'warning unattended'],
+    ['address', 'floating-ip', 'critical unserved']
+  ] as const) t.same(findings(kind, role), [`${problem} role/${role}`])
+})
+
+t.test('a DNS record, which has no schema, needs a name server unless the role of a team reads it', async t => {
+  const resources = new Map([['R1', { kind: 'dns-record', definition: {} } as Resource]])
+  const reader = {
+    ...MANIFEST, id: 'zones', requires: [], members: [], selector: 'a=b', watches: { resources: ['dns-record'] }
+  }
+  t.same(clusterFindings({ ...start(), resources }).map(({ object }) => object), ['role/dns'])
+  t.same(clusterFindings({ ...start(), resources, roles: new Map([['zones', reader as never]]) }), [])
+})
+
+/** These kinds only record what has happened, or matter only as a part of something that is served. */
+const NEED_NO_ROLE = [
+  'fence', 'hivemind-backup-job', 'hivemind-backup-record', 'hivemind-load', 'hivemind-notice', 'hivemind-release',
+  'hivemind-release-snapshot', 'hivemind-revision', 'hivemind-route-access', 'hivemind-run', 'hivemind-shadow',
+  'hivemind-variables', 'image', 'network', 'network-address', 'spending', 'ssh-usage'
+]
+
+t.test('some role declares that it serves each other shipped kind', async t => {
+  const served = SHIPPED_ROLES.flatMap(({ monitoring }) => monitoring?.serves ?? []).map(({ kind }) => kind)
+  t.same([...new Set(SHIPPED_ROLES.flatMap(kindsOf))].filter(kind => !served.includes(kind)).sort(), NEED_NO_ROLE)
 })
 
 t.test('an enabled role without a node is one problem', async t => {
@@ -31,4 +67,9 @@ t.test('an enabled role without a node is one problem', async t => {
 
 t.test('a backup schedule without the role for backups is a warning', async t => {
   t.same(findings('vm', 'placement', { backup: 'hourly' }), ['warning backups-stopped role/hivemind-backup'])
+})
+
+t.test('a cluster that used to be backed up misses the role for backups', async t => {
+  t.same(findings('hivemind-backup-repository', 'hivemind-backup', { subject: 'cluster' }),
+    ['warning backups-stopped role/hivemind-backup'])
 })

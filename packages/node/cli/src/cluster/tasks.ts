@@ -104,13 +104,15 @@ function exitOf ({ state, targets }: Pick<Task, 'state' | 'targets'>): ExitCode 
   return targets.done > 0 ? EXIT.partial : EXIT.failure
 }
 
+export const taskStateCell = ({ state }: Pick<Task, 'state'>) => ({ text: state, paint: COLOURS[state] })
+
 export const tasksTable = (tasks: readonly Task[], style: Style, empty: string): string => renderTable({
   columns: [
     { title: 'TASK' }, { title: 'STATE' }, { title: 'ACTION' }, { title: 'QUEUE' }, { title: 'TARGETS' },
     { title: 'ADDED' }, { title: 'WAITS FOR', cut: true }
   ],
   rows: tasks.map(task => [
-    task.id, { text: task.state, paint: COLOURS[task.state] }, `${task.role} ${task.action}`, task.queue || '-',
+    task.id, taskStateCell(task), `${task.role} ${task.action}`, task.queue || '-',
     countsText(task), ageText(style, task.addedAt), task.waitsFor || '-'
   ]),
   empty

@@ -11,8 +11,10 @@ interface OfSubject { readonly subject: string }
 /** Only S3 takes a keys file. The location itself is left out, because viewers read problems. */
 export interface OfRepository { readonly isS3: boolean }
 
-type Stop = { readonly lacks: 'role' | 'repository' } | { readonly lacks: 'secrets', readonly why: string }
-const STOPS = { role: 'the role is not enabled', repository: 'there is no repository' } as const
+type Stop = { readonly lacks: keyof typeof STOPS } | { readonly lacks: 'secrets', readonly why: string }
+const STOPS = {
+  role: 'the role is not enabled', holder: 'no node runs the role any more', repository: 'there is no repository'
+} as const
 
 const keysFiles = (isS3: boolean): readonly string[] => isS3 ? ['FILE'] : []
 
@@ -33,12 +35,13 @@ const failure = (meaning: string, predicate: string) => defineProblem({
 export const problemTypes = {
   'backups-stopped': defineProblem({
     about: ['role'], severity: 'warning',
-    meaning: 'Something has a backup schedule while the role is off, there is no repository, or the role cannot read ' +
-      'secrets.',
+    meaning: 'The role is off although the cluster had backups or something has a schedule, there is no repository, ' +
+      'or the role cannot read secrets.',
     advice: "Run `backup enable`, or check the role's node.",
     cause: (stop: Stop) => `no backups are made: ${stop.lacks === 'secrets' ? stop.why : STOPS[stop.lacks]}`,
     remedy: ({ lacks }) => [{
       role: step('Remove the schedules, or choose a repository, with --keys-file for S3: ', enableCommand()),
+      holder: step('Mute this problem, or enable backups again, with --keys-file for S3: ', enableCommand()),
       repository: step('Choose one, with --keys-file for S3: ', enableCommand()),
       secrets: step('The role needs a voter that can read secrets: ', hivemind`role show ${BACKUP_ROLE}`)
     }[lacks]]

@@ -22,6 +22,12 @@ export function notEnabled (): Pick<RaisedProblem, 'type' | 'severity' | 'remedy
   return { type, severity, remedy, steps }
 }
 
+/** What the voters report if this role has backed up the cluster, and is no longer enabled. */
+export function noLongerEnabled (): Pick<RaisedProblem, 'type' | 'severity' | 'cause' | 'remedy' | 'steps'> {
+  const { type, severity, cause, remedy, steps } = problem('backups-stopped', ROLE, { lacks: 'holder' })
+  return { type, severity, cause, remedy, steps }
+}
+
 /** One failure is normal, as when a node restarts. */
 const TRIES_MIN = 2
 /** A backup is overdue after two intervals, and this time for its upload. */

@@ -116,6 +116,11 @@ export const role = defineRole({
 })
 
 /** For the catalogue: the resources that go unserved while no node holds this role. */
-export const monitoring = { serves: [{ kind: 'hivemind-app', noun: 'application', list: 'app list' }] }
+export const monitoring = {
+  serves: [
+    { kind: 'hivemind-app', noun: 'application', list: 'app list' },
+    { kind: 'vm', where: { wanted: 'running' }, noun: 'guest', list: 'vm list', upkeep: 'places or moves' }
+  ]
+}
 
 export { problemTypes } from './problem-types/index.ts'

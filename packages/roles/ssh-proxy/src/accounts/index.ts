@@ -51,4 +51,9 @@ export const role = defineRole({
   commands: userCommands
 })
 
+/** For the catalogue: users can log in, but their traffic is not added up while no node holds this role. */
+export const monitoring = {
+  serves: [{ kind: USER.name, noun: 'user', list: 'user list', upkeep: 'watches the usage and quotas of' }]
+}
+
 export { problemTypes } from './problem-types.ts'

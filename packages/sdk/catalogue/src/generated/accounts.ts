@@ -43,5 +43,6 @@ export const accounts: ShippedRole = {
     {"name":"user quota","ask":"user-quota","reads":false,"permission":{"needs":"operator","ownNode":true},"fields":[{"name":"name","about":"Name of the user.","kind":"text","required":true},{"name":"quota","about":"Such as 50GB/month, \"50GB/month from 15\", 2GB/day, or none.","kind":"text","required":true}],"about":"Limit what a user may move in a day, week or month.","examples":["hivemind user quota ada 50GB/month","hivemind user quota ada none"],"arguments":["name","quota"],"columns":["name","access","groups","keys","expires","quota"],"dryRun":true},
     {"name":"user reset","ask":"user-reset","reads":false,"permission":{"needs":"operator","ownNode":true},"fields":[{"name":"name","about":"Name of the user.","kind":"text","required":true}],"about":"Set the usage of a user to zero, so that the whole quota is left.","examples":["hivemind user reset ada"],"arguments":["name"],"columns":["name","access","groups","keys","expires","quota"],"dryRun":true},
     {"name":"user remove","ask":"user-remove","reads":false,"permission":{"needs":"operator","ownNode":true},"fields":[{"name":"name","about":"Name of the user.","kind":"text","required":true}],"about":"Remove a user, and end the sessions.","examples":["hivemind user remove ada"],"arguments":["name"],"columns":["name","access"],"dryRun":true}
-  ]
+  ],
+  monitoring: {"serves":[{"kind":"user","noun":"user","list":"user list","upkeep":"watches the usage and quotas of"}]}
 }

@@ -37,5 +37,6 @@ export const floatingIp: ShippedRole = {
     {"name":"address show","ask":"address-show","reads":true,"permission":{"needs":"viewer"},"fields":[{"name":"name","about":"Name of the address, or the IP address itself.","kind":"text","required":true}],"about":"Show which nodes can have an address, in their order of preference.","examples":["hivemind address show 203.0.113.10"],"arguments":["name"],"columns":["node","holds","ready","problem"],"fromLog":true},
     {"name":"address move","ask":"address-move","reads":false,"permission":{"needs":"operator"},"fields":[{"name":"name","about":"Name of the address, or the IP address itself.","kind":"text","required":true},{"name":"to","about":"Node that gets it.","kind":"text","required":true}],"about":"Move an address to another node.","examples":["hivemind address move 203.0.113.10 --to b"],"arguments":["name"],"columns":["name","node","state"],"dryRun":true},
     {"name":"address remove","ask":"address-remove","reads":false,"permission":{"needs":"operator"},"fields":[{"name":"name","about":"Name of the address, or the IP address itself.","kind":"text","required":true}],"about":"Remove an address. No node has it then.","examples":["hivemind address remove 203.0.113.10"],"arguments":["name"],"columns":["name","state"],"dryRun":true}
-  ]
+  ],
+  monitoring: {"serves":[{"kind":"address","noun":"floating IP","list":"address list"}]}
 }

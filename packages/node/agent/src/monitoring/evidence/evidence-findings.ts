@@ -45,7 +45,8 @@ const silentNodes = (silent: readonly string[]): readonly Finding[] =>
 /** Every reachable holder of a role has stopped short of the present version of some resources, such as routes. */
 function unapplied (control: Control, { name, monitoring }: ShippedRole, evidenceOf: EvidenceOf): readonly Finding[] {
   const role = control.roles.get(name)
-  const served = monitoring?.serves?.find(({ kind }) => role?.watches.resources.includes(kind))
+  const served = monitoring?.serves
+    ?.find(({ kind, upkeep }) => upkeep === undefined && role?.watches.resources.includes(kind))
   if (role === undefined || served === undefined) return []
   const indexes = holdersOf(control, role).map(id => evidenceOf(id)?.behind[name] ?? Infinity)
   const newest = Math.max(...indexes)

@@ -117,7 +117,8 @@ function startingResources ({ control, feed, self }: Kernel, name: string): read
   const serves = (role && shippedRoleOf(name, role.source))?.monitoring?.serves ?? []
   const states = new Map(readObservations(factsOf(feed, self)?.facts ?? new Map())
     .filter(one => one.role === name && one.resource !== self).map(one => [one.resource, Object(one.value).state]))
-  return serves.filter(({ kind }) => role?.observes?.includes(kind)).flatMap(served => wantedResources(control, served))
+  return serves.filter(({ kind, upkeep }) => upkeep === undefined && role?.observes?.includes(kind))
+    .flatMap(served => wantedResources(control, served))
     .filter(({ id, parent }) => parent === self && (states.size === 0 || states.get(id) === 'starting'))
     .map(one => `${one.kind}/${one.name}`)
 }

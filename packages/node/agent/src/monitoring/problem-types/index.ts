@@ -6,8 +6,11 @@ import { CLUSTER_TYPES } from './cluster.ts'
 import { HOST_TYPES } from './host.ts'
 import { NODE_TYPES } from './node.ts'
 import { ROLE_TYPES } from './roles.ts'
+import { TASK_TYPES } from './tasks.ts'
 
-export const problemTypes = { ...SHARED_TYPES, ...CLUSTER_TYPES, ...HOST_TYPES, ...NODE_TYPES, ...ROLE_TYPES }
+export const problemTypes = {
+  ...SHARED_TYPES, ...CLUSTER_TYPES, ...HOST_TYPES, ...NODE_TYPES, ...ROLE_TYPES, ...TASK_TYPES
+}
 
 const problem = problemFactory(problemTypes)
 

@@ -143,7 +143,7 @@ export const NODE_TYPES = {
 
   'process-failed': defineProblem({
     about: ['process'], reporter: 'own-node', severity: 'critical',
-    meaning: 'A managed process has exited too often, or did not stop.',
+    meaning: 'A managed process has exited too often, no longer passes its check, or did not stop.',
     advice: 'Read `process logs`, then run `process start`.',
     cause: ({ name, why }: { name: string, why: string }) => `process ${name} has failed: ${why}`,
     remedy: ({ name }) =>

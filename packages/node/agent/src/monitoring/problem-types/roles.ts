@@ -1,5 +1,6 @@
 /** The types of problems that agents find with roles. Pure. */
 import { defineProblem, hivemind, type Step, step } from '@hivemind/base'
+import { roleToEnable } from '@hivemind/catalogue'
 import { countText } from './cluster.ts'
 
 export interface RecentUpdate { readonly from: string, readonly to: string }
@@ -34,32 +35,50 @@ function faultSteps ({ role, node, fault, missingPackages, update }: RoleFault):
 
 export interface Unserved {
   readonly role: string
-  /** The role that has to be enabled to get this one; null if it is enabled, and no node has its tags. */
-  readonly toEnable: string | null
+  /** Otherwise no node has its tags. */
+  readonly isDisabled: boolean
+  /** What the role does for the resources, such as `serves`. */
+  readonly verb: string
   readonly count: number
   readonly noun: string
   /** The name of the command that lists the resources. */
   readonly list: string
 }
 
-export const servingStep = ({ role, toEnable }: Unserved, end = ''): Step => toEnable === null
-  ? step('Give it to a node: ', hivemind`node add NODE --role ${role}`, end)
-  : step('Enable it, with the nodes and settings that it had: ', hivemind`role enable ${toEnable}`, end)
+export const enablingStep = (role: string, end = ''): Step => step(
+  'Enable it, with the nodes and settings that it had: ', hivemind`role enable ${roleToEnable(role) ?? 'SOURCE'}`, end)
+
+export const servingStep = ({ role, isDisabled }: Unserved, end = ''): Step => isDisabled
+  ? enablingStep(role, end)
+  : step('Give it to a node: ', hivemind`node add NODE --role ${role}`, end)
+
+const unservedText = ({ role, isDisabled, verb, count, noun }: Unserved): string =>
+  `${isDisabled ? `role ${role} is disabled` : `no node has the tags of role ${role}`}, ` +
+  `so nobody ${verb} ${countText(count, noun)}`
+
+/** The commands that list and remove the resources need the role too. */
+const unservedSteps = (unserved: Unserved): readonly Step[] => [
+  servingStep(unserved, '.'),
+  step(`To do without it, then remove the ${unserved.noun}s (`, ['hivemind', ...unserved.list.split(' ')],
+    ') before you disable it')
+]
 
 export const ROLE_TYPES = {
   'unserved': defineProblem({
     about: ['role'], reporter: 'voter', severity: 'critical', impact: 'outage',
-    meaning: 'Routes, users, applications or guests need a role that is disabled, or whose tags no node has.',
+    meaning: 'Resources such as routes do not work, because their role is disabled or no node has its tags.',
     advice: 'Enable the role, or remove what needs it.',
-    cause: ({ role, toEnable, count, noun }: Unserved) =>
-      `${toEnable === null ? `no node has the tags of role ${role}` : `role ${role} is disabled`}, ` +
-      `so nobody serves ${countText(count, noun)}`,
-    // The commands that list and remove the resources need the role too.
-    remedy: unserved => [
-      servingStep(unserved, '.'),
-      step(`To do without it, then remove the ${unserved.noun}s (`, ['hivemind', ...unserved.list.split(' ')],
-        ') before you disable it')
-    ]
+    cause: unservedText,
+    remedy: unservedSteps
+  }),
+
+  'unattended': defineProblem({
+    about: ['role'], reporter: 'voter', severity: 'warning', impact: 'aside',
+    meaning: 'Nobody looks after resources such as certificates, because their role is disabled or no node has its ' +
+      'tags.',
+    advice: 'Enable the role, or remove what needs it.',
+    cause: unservedText,
+    remedy: unservedSteps
   }),
 
   'no-holder': defineProblem({

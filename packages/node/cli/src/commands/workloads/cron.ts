@@ -6,7 +6,7 @@ import {
   ageText, fields, formatDuration, printable, reasonOf, reasonOption, renderTable, resultOf,
   type Style, showOrWatch, showWritten
 } from '@hivemind/command/output'
-import { taskOf, taskOptions, waitForTask } from '../../cluster/tasks.ts'
+import { taskOf, taskOptions, taskStateCell, waitForTask } from '../../cluster/tasks.ts'
 
 export const cronList = defineCommand({
   name: 'cron list',
@@ -174,14 +174,17 @@ const CATCH_UP: Readonly<Record<CronJob['catchUp'], string>> = {
   skip: 'skip', last: 'run once', all: 'run all'
 }
 
+const resultCell = (result: CronJob['lastResult']) => result === undefined ? '-' : taskStateCell(result)
+
 const jobsTable = (jobs: readonly CronJob[], style: Style): string => renderTable({
   columns: [
     { title: 'JOB' }, { title: 'SCHEDULE' }, { title: 'ZONE' }, { title: 'ACTION' }, { title: 'NEXT' },
-    { title: 'RUNS', right: true }, { title: 'LAST', cut: true }
+    { title: 'RUNS', right: true }, { title: 'RESULT' }, { title: 'LAST', cut: true }
   ],
   rows: jobs.map(job => [
     job.name, job.schedule, job.zone, `${job.task.role} ${job.task.action}`,
-    job.paused ? { text: 'paused', paint: 'yellow' as const } : ageText(style, job.nextAt), job.runs, lastText(job)
+    job.paused ? { text: 'paused', paint: 'yellow' as const } : ageText(style, job.nextAt), job.runs,
+    resultCell(job.lastResult), lastText(job)
   ]),
   empty: 'no jobs; add one with: hivemind cron add NAME SCHEDULE ROLE ACTION'
 }, style)
@@ -194,10 +197,10 @@ function lastText ({ history }: CronJob): string {
 const ticksTable = ({ history }: CronJob, style: Style): string => renderTable({
   columns: [
     { title: 'SCHEDULED' }, { title: 'RUN' }, { title: 'INDEX', right: true }, { title: 'TASK' },
-    { title: 'MISSED', right: true }, { title: 'NOTE', cut: true }
+    { title: 'MISSED', right: true }, { title: 'RESULT' }, { title: 'NOTE', cut: true }
   ],
-  rows: history.map(({ scheduled, at, index, task, missed, note }) =>
-    [scheduled, ageText(style, at), index, task || '-', missed, note || '-']),
+  rows: history.map(({ scheduled, at, index, task, missed, result, note }) =>
+    [scheduled, ageText(style, at), index, task || '-', missed, resultCell(result), note || result?.problem || '-']),
   empty: 'no runs yet'
 }, style)
 
@@ -216,6 +219,7 @@ function localTime (at: string, timeZone: string): string {
 
 function jobText (style: Style, job: CronJob): string {
   const { task, schedule, zone, paused, nextAt, nextRuns = [], overlaps, jitterMs, catchUp, runs } = job
+  const last = job.lastResult
   const where = task.any ? 'any node that holds the role' : task.members.join(', ') || 'every node that holds the role'
   return `${fields(style, [
     ['job', job.name],
@@ -230,6 +234,7 @@ function jobText (style: Style, job: CronJob): string {
     ['missed runs', CATCH_UP[catchUp]],
     ['overlap', overlaps ? 'allowed' : 'skip a run while the previous task is open'],
     ['runs', runs],
+    ['last result', last === undefined ? '-' : printable(`${last.state}: ${last.problem || last.task}`)],
     ['added', `${ageText(style, job.addedAt)} by ${printable(job.actor)}, index ${job.addedIndex}`]
   ])}\n\n${ticksTable(job, style)}`
 }

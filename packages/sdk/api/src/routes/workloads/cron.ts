@@ -6,12 +6,18 @@ import {
   byName, count, dryRun, index, label, milliseconds, named, reason, reasonBody, reasonQuery, time
 } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
-import { taskBody, taskWritten } from './tasks.ts'
+import { taskBody, taskState, taskWritten } from './tasks.ts'
 
 const jobName = named(NAMES.word)
 
 const catchUp = z.enum(['skip', 'last', 'all']).meta({
   description: 'What to do about missed runs: skip them, run once, or run all.'
+})
+
+const result = z.object({
+  task: z.string(),
+  state: taskState,
+  problem: z.string().meta({ description: 'Why the task has failed, or an empty string.' })
 })
 
 const cronJob = z.object({
@@ -36,8 +42,12 @@ const cronJob = z.object({
   addedAt: time,
   tickedAt: time.meta({ description: 'Time of the latest run, or when the job was added or resumed.' }),
   runs: count.meta({ description: 'Number of runs that added a task.' }),
+  lastResult: result.optional().meta({
+    description: 'The last run that succeeded or failed, scheduled or not, while its task is kept. Since 0.1.5.'
+  }),
   history: z.array(z.object({
     scheduled: time, at: time, index, task: z.string(),
+    result: result.optional().meta({ description: 'Present while its task is kept. Since 0.1.5.' }),
     missed: count.meta({ description: 'Missed runs before this one that were skipped.' }),
     note: z.string().meta({ description: 'Why the run added no task, or an empty string.' })
   })).max(LIMITS.jobHistoryMax).meta({ description: 'The latest runs, newest last.' })

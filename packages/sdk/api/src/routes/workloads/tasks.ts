@@ -20,7 +20,7 @@ import { ledgerRow, targetState } from './ledger.ts'
 const word = named(NAMES.role)
 const queueName = named(NAMES.queue)
 const input = z.record(z.string(), jsonValue)
-const taskState = z.enum(['open', 'done', 'failed', 'cancelled'])
+export const taskState = z.enum(['open', 'done', 'failed', 'cancelled'])
 
 export const taskBody = z.strictObject({
   id: label.max(64).optional().meta({

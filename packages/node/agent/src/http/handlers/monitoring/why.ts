@@ -23,7 +23,7 @@ const NO_VOTER = 'No voter answers, so the problems of other nodes are missing.'
 const INDEXING = 'This agent is still reading its log, so changes may be missing.'
 const SCOPED = 'This token sees only its own applications. For causes in nodes and roles, ask an operator.'
 /** The kinds of subjects that belong to no application. */
-const OF_CLUSTER: ReadonlySet<string> = new Set(['node', 'role', 'secret'])
+const OF_CLUSTER: ReadonlySet<string> = new Set(['node', 'role', 'secret', 'cron'])
 
 export const handlers: HandlersOf<'why'> = {
   async 'why' (call) {

@@ -2,7 +2,8 @@
 import { randomBytes } from 'node:crypto'
 import { type CronJob as ApiCronJob, errorOf } from '@hivemind/api'
 import { canonical, HivemindError, wallMs } from '@hivemind/base'
-import { type CronJob, resolveJobTask } from '@hivemind/control'
+import { type CronJob, resolveJobTask, type Task } from '@hivemind/control'
+import { failureOf, lastFinished, runsIn } from '../../../cron/results.ts'
 import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
@@ -14,11 +15,13 @@ const SHOWN_RUNS = 5
 export const handlers: HandlersOf<'cron'> = {
   async 'cron-list' (call) {
     const jobs = [...call.node.control().jobs.values()]
-    return list(call, 'CronJobList', await Promise.all(jobs.map(async job => await jobOf(call, job, 1))))
+    const runsOf = runsIn(call.node.control())
+    return list(call, 'CronJobList', await Promise.all(jobs.map(async job => await jobOf(call, job, runsOf(job), 1))))
   },
 
   async 'cron-show' (call) {
-    return one(call, 'CronJob', await jobOf(call, await findJob(call, call.params.name), SHOWN_RUNS))
+    const job = await findJob(call, call.params.name)
+    return one(call, 'CronJob', await jobOf(call, job, runsIn(call.node.control())(job), SHOWN_RUNS))
   },
 
   async 'cron-add' (call) {
@@ -108,16 +111,22 @@ async function findJob (call: AnyCall, name: string): Promise<CronJob> {
   }))
 }
 
-async function jobOf ({ node }: Pick<AnyCall, 'node'>, job: CronJob, runs: number): Promise<ApiCronJob> {
+async function jobOf (
+  { node }: Pick<AnyCall, 'node'>, job: CronJob, runs: readonly Task[], nextCount: number
+): Promise<ApiCronJob> {
   const { id: name, task, addedAt, history, tickedAt, ...rest } = job
   const nameOf = (id: string): string => node.control().members.get(id as never)?.name ?? id
   // A schedule that this release cannot parse is shown without its next time.
-  const next = (await node.nextRuns(job, runs).catch(() => [])).map(timeText)
+  const next = (await node.nextRuns(job, nextCount).catch(() => [])).map(timeText)
+  const resultOf = (run: Task) => ({ task: run.id, state: run.state, problem: failureOf(node.control(), run) })
+  const last = lastFinished(runs)
   return {
     ...rest, name, addedAt: timeText(addedAt), tickedAt: timeText(tickedAt),
-    nextAt: next[0] ?? null, nextRuns: next,
+    nextAt: next[0] ?? null, nextRuns: next, ...last && { lastResult: resultOf(last) },
     task: { ...task, members: task.members.map(nameOf), input: { ...task.input } as ApiCronJob['task']['input'] },
-    history: history.map(({ scheduled, at, ...tick }) =>
-      ({ ...tick, scheduled: timeText(scheduled), at: timeText(at) }))
+    history: history.map(({ scheduled, at, ...tick }) => {
+      const run = node.control().tasks.get(tick.task)
+      return { ...tick, scheduled: timeText(scheduled), at: timeText(at), ...run && { result: resultOf(run) } }
+    })
   }
 }
