@@ -5,8 +5,8 @@
 
 import { type Membership, volumeStateOf } from '@hivemind/contracts'
 import type { Problem, Step } from '@hivemind/role'
-import { hasNode, type Vm } from '../shared/vm.ts'
-import { adviceFor } from './cluster/data-sources.ts'
+import { hasNode, isQemuMachine, type Vm } from '../shared/vm.ts'
+import { adviceFor, machineRecovery } from './cluster/data-sources.ts'
 import { keptProblems } from './cluster/kept-disks.ts'
 import { currentFact, isDeparting } from './cluster/nodes.ts'
 import type { Reason } from './guests/reasons.ts'
@@ -78,6 +78,7 @@ function recoveryOf (vm: Vm, code: Reason['code'], view: PlacementView, now: num
   const host = view.hosts.get(vm.parent)
   const isOutOfReach =
     code === 'disks-lost' || (host?.reachable === false && host.offer?.storages[vm.storage]?.shared !== true)
+  if (isOutOfReach && isQemuMachine(vm)) return machineRecovery(vm, view, now)
   const advice = vm.type === 'volume' && vm.copy === undefined && isOutOfReach ? adviceFor(vm, view, now) : undefined
   return advice?.steps ?? strandedRemedy(vm, view)
 }

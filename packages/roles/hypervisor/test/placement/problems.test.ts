@@ -1,5 +1,6 @@
 /** The problems of guests, as tables. */
 
+import { BACKUP_RECORD } from '@hivemind/contracts'
 import t from 'tap'
 import { mustWait } from '../../src/hypervisor/drivers/container/restart.ts'
 import { Restarts } from '../../src/hypervisor/guests/guest-actions.ts'
@@ -46,6 +47,21 @@ for (const [what, vm, fact, over, expected] of CASES) {
     t.match(placementProblems(view, NOW).map(one => `${one.severity} ${one.type}: ${one.cause}`).join('\n'), expected)
   })
 }
+
+t.test('the remedy for a machine whose node is away or has left names its backup', async t => {
+  const remedyOf = (vm: Partial<PublishedVm>, saved: string): string | undefined => {
+    const part = { type: 'machine', name: saved, snapshot: 'a'.repeat(64), files: 1, bytes: 1, addedBytes: 1 }
+    const record = {
+      id: 'B1', kind: BACKUP_RECORD.name, name: 'b1', parent: '', tags: {}, keys: [], version: 1, changedIndex: 1,
+      definition: { subject: `vm/${saved}`, at: 60_000, secret: 'key', parts: [part] }
+    }
+    const view = { ...viewOf(vm, {}, { reachable: false }), rows: new Map([[record.id, record]]) }
+    return placementProblems(view, NOW)[0]?.remedy
+  }
+  t.match(remedyOf({}, 'web'), /^Bring a back, or lose what was written after 1970.*: hivemind vm restore-backup web$/)
+  t.match(remedyOf({ parent: '', made: 1, placed: 1 }, 'web'), /^Lose what .*: hivemind vm restore-backup web$/)
+  t.equal(remedyOf({}, 'other'), 'Bring a back. For its state: hivemind vm show web')
+})
 
 t.test('discarding kept disks is advised only while their application has no other problem', async t => {
   const kept = {
