@@ -19,8 +19,9 @@ const SYNCED: readonly string[] = [
   ...agent('monitoring/dropped-entries offline'),
   ...roles('package-server/src/store ssh-proxy/src/ssh-proxy/system-accounts/passwd-editor'),
   ...hypervisor(`archives/machines backups/machines backups/volumes commands/archives controllers/volumes/copies
-    drivers/qemu/snapshots images/formats/kernel-image images/layer-store images/sources/assemble images/sources/import
-    os/files standbys/standby-file transfer/disks volumes/copy volumes/file-system volumes/standby-record`),
+    drivers/qemu/lost-disks drivers/qemu/snapshots images/formats/kernel-image images/layer-store
+    images/sources/assemble images/sources/import os/files standbys/standby-file transfer/disks volumes/copy
+    volumes/file-system volumes/standby-record`),
   ...container('images/integrity images/layers images/stack images/unpack mounts/replica mounts/volumes')
 ]
 

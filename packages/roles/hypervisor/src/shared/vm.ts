@@ -36,6 +36,9 @@ const disk = z.object({
 })
 export type Disk = z.output<typeof disk>
 
+/** The file beside a machine's data disk which says that the disk has existed. */
+export const markName = (name: string): string => `disk-${name}.made`
+
 const networkCard = z.object({
   network: z.string().min(1).max(63).describe('Name of a `network` resource.'),
   address: z.ipv4().or(z.literal('')).default('')

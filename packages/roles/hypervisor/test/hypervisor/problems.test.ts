@@ -40,6 +40,19 @@ t.test('the remedy of a replica follows the code of its failure', async t => {
   t.match(remedyOf('its disk is full', 'other'), /^Read its output.* again \(hivemind apply\)/)
 })
 
+t.test('the remedy of a machine saves a deleted disk before it stops, and knows of its backup', async t => {
+  const verbsOf = (code: ProblemCode, definition = {}): string | undefined => {
+    const vm = storedVm(newVm('web'), definition)
+    return hypervisorProblems([{ name: 'web', vm, shouldRun: true, failure: 'why', code }], new Map(), 'a')[0]
+      ?.steps?.flatMap(({ command }) => command?.[2] ?? []).join(' ')
+  }
+  t.equal(verbsOf('halted'), 'logs stop start show')
+  t.equal(verbsOf('deleted-disk'), 'snapshot stop restore start show')
+  t.equal(verbsOf('missing-disk'), 'snapshots provision show')
+  t.equal(verbsOf('missing-disk', { backup: 'daily' }), 'snapshots restore-backup show')
+  t.equal(verbsOf('no-disks', { backup: 'daily' }), 'disks restore-backup show')
+})
+
 t.test('a replica without a node is told what it asks for, and where to change that', async t => {
   const vm = { type: 'replica', nodeTags: 'zone=x', replica: { application: 'shop', service: 'web' } } as Replica
   t.match(

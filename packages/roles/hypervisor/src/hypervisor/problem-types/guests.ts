@@ -5,7 +5,7 @@ import {
 import { defineProblem, hivemind, type Step, step } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import { restoreAdvice, showCommand, titleOf } from '../../shared/advice.ts'
-import { isVolume, type Replica, type Vm, type Volume } from '../../shared/vm.ts'
+import { isVolume, markName, type Replica, type Vm, type Volume } from '../../shared/vm.ts'
 import { volumeNameOf } from '../../shared/volume.ts'
 import { MIB } from '../os/files.ts'
 
@@ -49,6 +49,37 @@ function replicaRemedy ({ replica: { application, service } }: Replica, code?: P
   }
 }
 
+/** A node sees no backups, so it goes by the schedule. */
+const lostDiskStep = ({ name, backup }: Vm): Step => backup === undefined
+  ? step('Put the missing files back, or install it afresh, which wipes all its disks (',
+    hivemind`vm provision ${name}`, ').')
+  : step('Put the missing files back, or take all its disks from the last backup (',
+    hivemind`vm restore-backup ${name}`, ').')
+
+function guestRemedy (vm: Vm, code?: ProblemCode): readonly Step[] {
+  const { name } = vm
+  switch (code) {
+    case 'halted': return [
+      step('Read its last output (', hivemind`vm logs ${name}`, ').'),
+      ...encloseSteps('', restartSteps('Then restart it: ', vm), '.')
+    ]
+    case 'deleted-disk': return [
+      step('Keep it running, but let nobody write to it.'),
+      step('Save its disks (', hivemind`vm snapshot ${name} rescued`, '),'),
+      step('and only then run ', hivemind`vm stop ${name}`, ','), step('', hivemind`vm restore ${name} rescued`),
+      step('and ', hivemind`vm start ${name}`, '.')
+    ]
+    case 'missing-disk': return [
+      step('See whether a snapshot has the disk (', hivemind`vm snapshots ${name}`, ').'), lostDiskStep(vm),
+      step(`To give up only a data disk, delete ${markName('NAME')} in that directory: the next start makes it empty.`)
+    ]
+    case 'no-disks': return [step('See whether a node keeps them (', hivemind`vm disks`, ').'), lostDiskStep(vm)]
+    default: return [
+      step('Correct the node or the guest (', hivemind`vm define ${name} OPTIONS`, ') and start it again, or stop it.')
+    ]
+  }
+}
+
 /** The remedy depends on the type: for example, `vm define` refuses to change a replica. */
 function failureRemedy (vm: Vm, code?: ProblemCode): readonly Step[] {
   const state = volumeStateOf(vm)
@@ -60,10 +91,7 @@ function failureRemedy (vm: Vm, code?: ProblemCode): readonly Step[] {
             hivemind`vm migrate ${vm.name} --to NODE`, ').')]
         : [step('Correct the node, or the size of the volume. In a Compose file, that is x-hivemind.size.')]
     case 'replica': return replicaRemedy(vm, code)
-    default: return [
-      step('Correct the node or the guest (', hivemind`vm define ${vm.name} OPTIONS`,
-        ') and start it again, or stop it.')
-    ]
+    default: return guestRemedy(vm, code)
   }
 }
 
@@ -86,7 +114,8 @@ export const guestProblemTypes = {
     about: ['vm'],
     meaning: 'A guest, replica or volume cannot be installed, started or stopped, is unhealthy, or has crashed twice ' +
       'within ten minutes. After crashes, the problem ends when the guest has run for a minute, and for twice ' +
-      'the time between its last two starts. The volume `shop_data` is the object `vm/volume.shop_data`.',
+      'the time between its last two starts. A virtual machine also has it after a kernel panic, or when the file ' +
+      'of a disk is gone. The volume `shop_data` is the object `vm/volume.shop_data`.',
     advice: 'Correct the node, the guest or the Compose file.',
     cause: ({ name, vm, node, failure }: GuestStatus & { node: string }) =>
       `${titleOf(vm ?? { name })} on ${node}: ${failure}`,

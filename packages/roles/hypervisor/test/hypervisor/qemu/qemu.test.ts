@@ -1,6 +1,6 @@
 /**
  * The driver `qemu` with real guests. Where KVM does not work, they are emulated, so nothing waits for a time, and one
- * guest boots for all that needs a whole system. The others only have a boot sector.
+ * guest boots for all that needs a whole system. The others panic, or only have a boot sector.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -162,6 +162,59 @@ t.test('a crashed guest can be started again, and the image stays as it is', { s
   const other = { ...guest, image: { ...image, sha256: 'other' } }
   await t.rejects(driver.start(other), { message: /installed from the image .* set that image again/ })
 })
+
+const WITH_DATA = {
+  wanted: 'running', installed: true, disks: [{ name: 'root', sizeMiB: 0 }, { name: 'data', sizeMiB: 1 }]
+} satisfies Partial<PublishedVm>
+
+t.test('a deleted disk is reported, is saved by a snapshot, and is not replaced by an empty one', { skip }, async t => {
+  const guest = makeGuest(t, bootSector(t), { ...WITH_DATA, made: 1 })
+  const [disk, mark] = [join(guest.disks, 'data.qcow2'), join(guest.disks, 'disk-data.made')]
+  const code = async (): Promise<string | undefined> => (await driver.status(guest)).problemCode
+  await driver.provision(guest)
+  execFileSync('qemu-io', ['-c', 'write -P 7 0 4k', disk])
+  await driver.define(guest)
+  await driver.start(guest)
+  rmSync(mark) // Release 0.1.4 made none.
+  t.equal(await code(), undefined)
+
+  rmSync(disk)
+  t.equal(await code(), 'deleted-disk')
+  rmSync(join(guest.disks, 'root.qcow2'))
+  await snapshots.create(guest, 'rescued')
+  await driver.stop(guest)
+  await snapshots.restore(guest, 'rescued')
+  t.doesNotThrow(() => execFileSync('qemu-io', ['-c', 'read -P 7 0 4k', disk]))
+  t.equal(await code(), undefined)
+
+  rmSync(disk)
+  t.equal(await code(), 'missing-disk')
+  await t.rejects(driver.start(guest), { message: /the disk "data" is missing/, problemCode: 'missing-disk' })
+  await t.rejects(snapshots.create(guest, 'partial'), { message: /the disk "data" is missing/ })
+  rmSync(mark)
+  await driver.start(guest)
+  await written(await driver.console(guest), /okok/)
+  t.equal(await code(), undefined, 'it begins empty once it was given up')
+
+  const pid = processId(guest) ?? Number.NaN
+  process.kill(pid, 'SIGSTOP')
+  t.equal(await until('the frozen machine', code), 'halted')
+  process.kill(pid, 'SIGKILL')
+})
+
+for (const [panic, problem] of [[0, 'has halted in a kernel panic'], [-1, 'keeps rebooting after a kernel panic']]) {
+  t.test(`a guest that ${problem} is reported, until it gets another order`, { skip }, async t => {
+    const { kernel, parameters: usual } = await guestImage(t)
+    const parameters = `${usual} rdinit=/bin/false panic=${panic}`
+    const guest = makeGuest(t, { sha256: 'k', format: 'kernel', path: join(kernel, '..'), parameters }, WITH_DATA)
+    await driver.provision(guest)
+    await driver.define(guest)
+    await driver.start(guest)
+    while ((await driver.status(guest)).problem === undefined) await delay(200, undefined, { signal: guest.signal })
+    t.has(await driver.status(guest), { process: 'running', problem: `it ${problem}`, problemCode: 'halted' })
+    t.equal((await driver.status({ ...guest, vm: { ...guest.vm, run: 2 } })).problem, undefined)
+  })
+}
 
 t.test('snapshots are taken, listed, restored and removed with asks', { skip }, async t => {
   const directory = mkdtempSync(join(tmpdir(), 'hm-qemu-role-'))

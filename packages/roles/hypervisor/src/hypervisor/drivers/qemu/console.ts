@@ -15,6 +15,8 @@ type Place = Pick<GuestPlace, 'directory'>
 const LOG_BYTES_MAX = 1_048_576
 /** How much earlier output a user sees on opening the console. */
 const RECENT_BYTES = 2_048
+/** Enough for a kernel panic with its call trace. */
+const NEW_BYTES_MAX = 65_536
 
 /** The stream begins with the guest's last lines. QEMU serves one connection at a time, so a second one waits. */
 export async function openConsole (place: Place): Promise<Duplex> {
@@ -26,9 +28,23 @@ export async function openConsole (place: Place): Promise<Duplex> {
   } catch (error) { throw new Error('the guest does not run, so it has no console', { cause: error }) }
 }
 
-function recentOutput (place: Place): Buffer {
+export function recentOutput (place: Place): Buffer {
   const end = readEnd(join(place.directory, FILES.consoleLog), RECENT_BYTES)
   return end.length < RECENT_BYTES ? end : end.subarray(end.indexOf(10) + 1)
+}
+
+/** @returns a function that reads the end of what the guest has written since its last call, and never throws */
+export function newOutputReader ({ directory }: Place): () => string {
+  const path = join(directory, FILES.consoleLog)
+  let offset = 0
+  return () => {
+    try {
+      const { size } = statSync(path)
+      const bytes = size < offset ? size : size - offset
+      offset = size
+      return readEnd(path, Math.min(bytes, NEW_BYTES_MAX)).toString('latin1')
+    } catch { return '' }
+  }
 }
 
 export const consoleFiles = ({ directory }: Place): OutputFiles =>

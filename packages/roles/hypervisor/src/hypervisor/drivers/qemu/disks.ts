@@ -16,11 +16,13 @@ import { changedDisk, exists, ownEntries } from '../../os/untrusted-paths.ts'
 import type { Guest, GuestPlace } from '../../own-driver.ts'
 import { architecture } from './capabilities.ts'
 import { diskPath, isDisk, VARIABLES } from './command-line.ts'
+import { expectAllDisks, markDisks } from './lost-disks.ts'
 
 /** Size of a disk for which neither the definition nor the image has one. Only what is written takes space. */
 const DEFAULT_MIB = 1_024
 
-const diskInfo = z.object({
+/** What both qemu-img and a running QEMU say about a disk. */
+export const diskInfo = z.object({
   'virtual-size': z.int(),
   'backing-filename': z.string().optional(),
   'backing-filename-format': z.string().optional(),
@@ -53,6 +55,7 @@ export async function createDisks ({ vm, disks, image, signal }: Guest): Promise
     await createFile(diskPath(disks, name), bytes, ['-b', image.path, '-F', image.format], signal)
     replaceFileSync(join(disks, ORIGIN), JSON.stringify({ disk: name, sha256: image.sha256 }))
   }
+  markDisks({ vm, disks })
   syncDirectory(disks)
 }
 
@@ -79,10 +82,8 @@ async function createFile (
 }
 
 /** Make an empty file with the size and backing image of a disk, to receive the disk's differences from that image. */
-export async function createCopyTarget (disk: string, path: string): Promise<void> {
-  const {
-    'virtual-size': bytes, 'backing-filename': image, 'backing-filename-format': format = 'raw'
-  } = await inspect(disk, 'qcow2')
+export async function createCopyTarget (disk: z.output<typeof diskInfo>, path: string): Promise<void> {
+  const { 'virtual-size': bytes, 'backing-filename': image, 'backing-filename-format': format = 'raw' } = disk
   await createFile(path, bytes, image === undefined ? [] : ['-u', '-b', image, '-F', format])
 }
 
@@ -108,10 +109,10 @@ export async function updateDisks ({ vm, disks, image, signal, log }: Guest): Pr
   if (from !== null && from.sha256 !== image?.sha256)
     throw new Error(`${vm.name} was installed from the image ${from.sha256}, and its disk does not work with another ` +
       `one; set that image again, or install it afresh with: hivemind vm provision ${vm.name}`)
+  expectAllDisks({ vm, disks })
   for (const { name, sizeMiB } of vm.disks) {
     const path = diskPath(disks, name)
     if (!existsSync(path)) {
-      if (name === first?.name) throw new Error(`the disk "${name}" is missing: expected it at ${path}`)
       log('info', `${vm.name}: making the empty disk "${name}"`)
       await createEmpty(path, sizeMiB, signal)
       continue
@@ -120,6 +121,7 @@ export async function updateDisks ({ vm, disks, image, signal, log }: Guest): Pr
     if (sizeMiB > 0 && sizeMiB * MIB > (await inspect(path, 'qcow2', signal))['virtual-size'])
       await run('qemu-img', ['resize', '-q', '-f', 'qcow2', path, String(sizeMiB * MIB)], { signal, detached: true })
   }
+  markDisks({ vm, disks })
 }
 
 /** Give all blocks back to the file system, which never shows their content again, and delete the files. */

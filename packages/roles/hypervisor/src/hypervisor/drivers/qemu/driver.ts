@@ -11,6 +11,7 @@ import { seedFiles } from './cloud-init.ts'
 import { commandLine, FILES } from './command-line.ts'
 import { beginConsoleLog, consoleFiles, limitConsoleLog, openConsole } from './console.ts'
 import { createDisks, ensureVariables, expectSelfContainedDisks, originOf, updateDisks, wipeDisks } from './disks.ts'
+import { faultOfRunning, faultOfStopped } from './faults.ts'
 import { memoryPaddingFor } from './migration/emulation.ts'
 import { liveMigration, resume } from './migration/migration.ts'
 import { endProcess, findProcess, processId, readRun, startProcess, writeRun } from './qemu-process.ts'
@@ -76,7 +77,7 @@ async function status (place: GuestPlace): Promise<Process> {
   const state = await found?.state().catch((error: Error) => {
     if (processId(place) !== null) throw error
   })
-  if (state === undefined) return { process: 'none', run: 0, ended, move }
+  if (found === null || state === undefined) return { process: 'none', run: 0, ended, move, ...faultOfStopped(place) }
   if (state === 'shutdown') unlessFull(() => writeRun(place, { ended: run }))
   // The start was interrupted, the guest shut itself down, or the node's processor could not continue it.
   if (state === 'prelaunch' || state === 'shutdown' || state === 'internal-error') {
@@ -85,9 +86,9 @@ async function status (place: GuestPlace): Promise<Process> {
   }
   unlessFull(() => limitConsoleLog(place))
   const running = { process: MOVE_STATES[state] ?? 'running', run, ended: 0, move }
-  if (state !== 'io-error') return running
+  if (state !== 'io-error') return { ...running, ...faultOfRunning(place, found, run) }
   // The guest retries its write, and pauses again if that fails.
-  await found?.qmp.execute('cont')
+  await found.qmp.execute('cont')
   return { ...running, problem: 'it waits, because its disks cannot be written: is the storage full?' }
 }
 

@@ -5,7 +5,7 @@
 
 import { constants, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { copyFile } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { renameDurably, replaceFile, syncFile } from '@hivemind/system'
 import * as z from 'zod'
@@ -15,7 +15,8 @@ import type { GuestPlace, Snapshots } from '../../own-driver.ts'
 import { dropJobs, JobEnds } from './block-jobs.ts'
 import { architecture } from './capabilities.ts'
 import { blockFiles, diskPath } from './command-line.ts'
-import { createCopyTarget, expectSelfContainedDisks } from './disks.ts'
+import { createCopyTarget, diskInfo, expectSelfContainedDisks } from './disks.ts'
+import { expectAllDisks } from './lost-disks.ts'
 import { findProcess } from './qemu-process.ts'
 import type { Qmp } from './qmp.ts'
 
@@ -62,7 +63,7 @@ async function create (place: GuestPlace, name: string): Promise<void> {
   const createdAt = new Date().toISOString()
   try {
     const running = await findProcess(place)
-    if (running === null) await useDisks(place, async () => await copyDisks(place.disks, next))
+    if (running === null) await useDisks(place, async () => await copyStopped(place, next))
     else await backUp(place, next, running.qmp)
     await replaceFile(join(next, ABOUT), JSON.stringify({ createdAt }))
     for (const file of readdirSync(next)) await syncFile(join(next, file))
@@ -87,16 +88,25 @@ async function copyDisks (from: string, to: string): Promise<void> {
   for (const name of diskFiles(from)) await copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE)
 }
 
-/** QEMU copies all disks as they are at one moment, while the guest goes on. */
-async function backUp ({ vm, disks }: GuestPlace, directory: string, qmp: Qmp): Promise<void> {
-  const copies = blockFiles(vm, architecture())
-    .map(({ name, node }, index) => ({ device: node, target: `${COPY}${index}`, from: diskPath(disks, name) }))
-    .filter(({ from }) => existsSync(from))
+async function copyStopped (place: GuestPlace, directory: string): Promise<void> {
+  expectAllDisks(place)
+  await copyDisks(place.disks, directory)
+}
+
+const blockNodes = z.array(z.object({ 'node-name': z.string(), image: diskInfo }))
+
+/** QEMU copies all disks as they are at one moment, while the guest goes on. That includes deleted files. */
+async function backUp ({ vm }: GuestPlace, directory: string, qmp: Qmp): Promise<void> {
   await dropCopies(qmp)
+  const open = blockNodes.parse(await qmp.execute('query-named-block-nodes', { flat: true }))
+  const copies = blockFiles(vm, architecture()).flatMap(({ name, node }, index) => {
+    const from = open.find(one => one['node-name'] === node)?.image
+    return from === undefined ? [] : { device: node, target: `${COPY}${index}`, name, from }
+  })
   const ended = new JobEnds(qmp)
   try {
-    for (const { target, from } of copies) {
-      const filename = join(directory, basename(from))
+    for (const { target, name, from } of copies) {
+      const filename = diskPath(directory, name)
       await createCopyTarget(from, filename)
       await qmp.execute('blockdev-add', {
         driver: 'qcow2', 'node-name': target, file: { driver: 'file', filename }, backing: null
