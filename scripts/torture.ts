@@ -23,6 +23,7 @@ import { killCycles } from './torture/kill.ts'
 import { PLANTED_BUGS, type Trial, torturePlanted, trialOf } from './torture/mixed/planted.ts'
 import { type Plan, tortureMixed } from './torture/mixed/run.ts'
 import { FAULT_NAMES, parseSteps } from './torture/mixed/steps.ts'
+import { tortureNat } from './torture/nat.ts'
 import { torture } from './torture/run.ts'
 import { prepareSetupTorture, tortureSetup } from './torture/setup/run.ts'
 import { AGENTS, tortureSize } from './torture/size/run.ts'
@@ -48,6 +49,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- --backups N [--seed N]
        npm run torture -- --standbys N [--seed N]
        npm run torture -- --soak [--minutes N] [--cycles N]
+       npm run torture -- --nat [--minutes N]
        npm run torture -- --agents N [--upgrade COMMIT]
   --minutes N   run cycles of the selected faults in turn for N minutes (default 10)
   --faults LIST faults to inject: ${NAMES} (default: all; most need root)
@@ -83,6 +85,7 @@ ${INCIDENT_NAMES.join(', ').replace(/(.{1,96})(?: |$)/g, `${' '.repeat(16)}$1\n`
   --standbys N  instead: a kill during each of N transfers and promotions of a database; 28 try all of them
   --soak        instead: rounds of deployments, backups and jobs under traffic; what the nodes hold must level off.
                 It lasts for --minutes (default 60), with --cycles rounds (default: 24 an hour)
+  --nat         instead: a site with two nodes behind NAT is quiet for --minutes (default 10), and is then drained
   --agents N    instead: ${AGENTS.min} to ${AGENTS.max} agents join, lose their leader and are partitioned.
                 With --upgrade, nine tenths of them begin with that release
 examples:
@@ -127,6 +130,7 @@ const { values } = parseArgs({
     backups: { type: 'string' },
     standbys: { type: 'string' },
     soak: { type: 'boolean' },
+    nat: { type: 'boolean' },
     agents: { type: 'string' },
     help: { type: 'boolean' }
   }
@@ -179,6 +183,7 @@ async function broken (release?: OldRelease): Promise<number> {
     const minutes = whole(values.minutes, 60)
     return await soak(say, { minutes, rounds: whole(values.cycles, Math.ceil(minutes * 24 / 60)) })
   }
+  if (values.nat === true) return await tortureNat(say, whole(values.minutes, 10))
   if (values.agents !== undefined) {
     const size = whole(values.agents, AGENTS.min)
     return size < AGENTS.min || size > AGENTS.max ? misused() : await tortureSize(say, size, values.upgrade)
@@ -217,7 +222,7 @@ if (values.help === true) {
   // Its build needs the registry, which the network of the run does not reach.
   const release = values.release === undefined ? undefined : oldRelease(values.release) ?? misused()
   const { backups, standbys, incidents } = values
-  if (isForApplications || (backups ?? standbys ?? incidents ?? hasMachines ?? values.soak) !== undefined)
+  if (isForApplications || (backups ?? standbys ?? incidents ?? hasMachines ?? values.soak ?? values.nat) !== undefined)
     enterOwnNetwork({ hidesMounts: hasMachines === true })
   if (release === undefined) buildPackages(join(import.meta.dirname, '..'))
   process.exitCode = await broken(release) === 0 ? 0 : 1

@@ -1,0 +1,18 @@
+/**
+ * Goal: a site serves although two of its nodes get no tunnel, and what cannot work stops nothing.
+ * Method: the stages of `npm run torture -- --nat`, with a short quiet time.
+ *
+ * Roles: deployer, hypervisor, nginx.
+ */
+import t from 'tap'
+import { runStages } from '../../scripts/torture/nat.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { siteUnavailable } from './site.ts'
+import { FORGETTING_MS } from './stages.ts'
+
+const skip = siteUnavailable()
+if (skip === false) enterOwnNetwork()
+
+t.test('a site behind routers with random ports serves, and its drains do what they announce', { skip }, async t => {
+  for await (const { summary, errors } of runStages('random-ports', FORGETTING_MS)) t.strictSame(errors, [], summary)
+})
