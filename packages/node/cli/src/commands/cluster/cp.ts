@@ -157,11 +157,12 @@ async function replaceOnlyVoter (
   { reason, wait }: { readonly reason?: string | undefined, readonly wait: number }
 ) {
   const client = await context.client()
-  const { item: { member: by } } = await client.call('control-plane-add', { params: { name }, body: reasonOf(reason) })
+  const { item: { member: by, warnings } } =
+    await client.call('control-plane-add', { params: { name }, body: reasonOf(reason) })
   const hint = `When hivemind cp peers shows that ${by.name} votes, run: hivemind cp remove ${old.name}`
   await waitForVoterChange(context, client, by, 'voter', wait, hint)
   const reply = await client.call('control-plane-remove', { params: { name: old.id }, query: reasonOf(reason) })
-  return { ...reply, kind: 'VoterReplaced' as const, item: { ...reply.item, by } }
+  return { ...reply, kind: 'VoterReplaced' as const, item: { ...reply.item, by, ...warnings && { warnings } } }
 }
 
 const namedOf = ({ id, name }: { readonly id: string, readonly name: string }) => ({ id, name })
