@@ -87,7 +87,7 @@ export class Fleet {
   /** @throws the first error that is not a provider's, when everything else has been done */
   async reconcile (context: FleetContext): Promise<void> {
     const { view, config: { reportSeconds } } = context
-    context.again(this.#environment.now() + reportSeconds * 1_000)
+    context.again(Date.now() + reportSeconds * 1_000)
     const now = this.#environment.now()
     this.#waits.update(view, now)
     const reports = this.#presence.addTo({ ...view, reports: this.#waits.addRequests(view, now) }, now)

@@ -1,5 +1,6 @@
 /** The state of the role's process: the fleet while this node holds the role, and the real clock and providers. */
 import { type CloudName, openModule, openServers } from '@hivemind/clouds'
+import { steadyNow } from '@hivemind/role'
 import { notify } from './budgets/budget-watch.ts'
 import { moduleOf } from './config.ts'
 import { Fleet, type FleetEnvironment } from './fleet.ts'
@@ -8,7 +9,8 @@ import type { FleetStatus } from './problems.ts'
 import type { FleetContext } from './view.ts'
 
 const REAL: FleetEnvironment = {
-  now: Date.now,
+  // A briefly wrong clock must not buy or delete machines, and the agent dates their join tokens by this time too.
+  now: steadyNow,
   notify,
   async openProvider (name, context) {
     const module = moduleOf(context.config, name)

@@ -78,7 +78,7 @@ export class FirstBoot {
     const result = await this.#ports.check({ machine, instance, hasWaited }, context)
     if (result !== null && 'reason' in result) return result
     const reason = machine.state === 'joined' ? { reason: 'its node has joined, and may get clients' } : {}
-    if (result === null) context.again(this.#now() + 1_000)
+    if (result === null) context.again(Date.now() + 1_000)
     else await amend(machine, { ...result, ...reason, reached: true }, context)
     return undefined
   }
