@@ -7,6 +7,7 @@ import { BACKUP_JOB, type BackupJob, type BackupJobFact, readDefinition } from '
 import type { ResourceRow } from '@hivemind/role'
 import PQueue from 'p-queue'
 import { factName } from '../../../shared/facts.ts'
+import { pruneCachedSnapshots } from '../../backups/cache.ts'
 import { Repository } from '../../backups/repository.ts'
 import { withFileLock } from '../../os/file-lock.ts'
 import { removeTree } from '../../os/files.ts'
@@ -85,6 +86,8 @@ export class BackupJobs {
       progress.result = { state: 'failed', problem }
     }
     this.#publishFacts()
+    if (this.#queue.pending === 1)
+      await pruneCachedSnapshots(this.#cacheDir, Date.now()).catch((error: Error) => this.#warn(error))
   }
 
   async #carryOut (id: string, job: BackupJob, progress: Progress, signal: AbortSignal): Promise<Saved> {
@@ -116,6 +119,8 @@ export class BackupJobs {
   }
 
   async #remove (directory: string): Promise<void> {
-    await removeTree(directory).catch((error: Error) => this.#node.services().log('warn', error.message))
+    await removeTree(directory).catch((error: Error) => this.#warn(error))
   }
+
+  #warn ({ message }: Error): void { this.#node.services().log('warn', message) }
 }
