@@ -2,6 +2,7 @@
  * A buyer writes to the shop's database at each stop. Backups must be made, kept for as long as promised, expired and
  * pruned. In the end, the oldest promised one must bring back exactly the writes before it.
  */
+import { globSync } from 'node:fs'
 import type { BackupEntry } from '@hivemind/contracts'
 import { monthOf } from '@hivemind/system'
 import { APP, ROUTE } from '../../mixed/workload.ts'
@@ -15,6 +16,8 @@ const RETENTION = ['keepLast=2', 'keepHourly=2', 'keepDaily=3', 'keepWeekly=3', 
 const READ_BACK = 'readBackDays=2'
 /** A prune waits for half a minute after a backup, which is longer than most stops last. */
 const UNPRUNED_MS_MAX = 60 * DAY_MS
+/** The kept ones of both repositories, and those that wait for a prune. The run makes twice as many. */
+const SNAPSHOTS_MAX = 45
 
 export class Backups implements Subject {
   readonly #site: Site
@@ -34,7 +37,7 @@ export class Backups implements Subject {
   }
 
   async * complaints (): AsyncIterable<string> {
-    const { client, now } = this.#site
+    const { client, cluster, now } = this.#site
     const promised = this.#promised()
     for (const name of [APP, 'cluster']) {
       const times = (await this.#site.ask<readonly BackupEntry[]>('hivemind-backup', 'backup-list', { name }))
@@ -47,6 +50,8 @@ export class Backups implements Subject {
     const { items } = await client.call('resource-list', { query: { kind: 'hivemind-backup-repository' } })
     for (const { name, definition: { prunedAt } } of items)
       if (!(now - Number(prunedAt) < UNPRUNED_MS_MAX)) yield `the repository ${name} is not pruned`
+    const { length } = globSync('*/*/snapshots/*', { cwd: cluster.path('repository') })
+    if (length === 0 || length > SNAPSHOTS_MAX) yield `the repositories have ${length} snapshots`
   }
 
   async finish (): Promise<void> {

@@ -1,0 +1,18 @@
+/**
+ * Goal: a whole site passes the end of a month and its first expiries without a loss. Method: the first weeks of
+ * `npm run torture -- --calendar`.
+ *
+ * Roles: backup, certificates, deployer, fleet, hypervisor, nginx, notifier, ssh-proxy.
+ */
+import t from 'tap'
+import { calendarUnavailable, tortureCalendar } from '../../scripts/torture/calendar/run.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+
+const skip = calendarUnavailable()
+if (skip === false) enterOwnNetwork({ hidesMounts: true })
+
+t.test('the first weeks of the calendar take nothing away', { skip }, async t => {
+  const lines: string[] = []
+  const failures = await tortureCalendar(line => lines.push(line), 'short')
+  t.strictSame(failures, [], 'nothing fails', { report: lines.join('\n') })
+})
