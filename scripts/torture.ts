@@ -27,7 +27,8 @@ import { tortureNat } from './torture/nat.ts'
 import { torture } from './torture/run.ts'
 import { prepareSetupTorture, tortureSetup } from './torture/setup/run.ts'
 import { AGENTS, tortureSize } from './torture/size/run.ts'
-import { soak } from './torture/soak/run.ts'
+import { SOAK_BUGS } from './torture/soak/planted.ts'
+import { churnPlan, soak, teamPlan } from './torture/soak/run.ts'
 import { tortureTasks } from './torture/tasks.ts'
 import { tortureTraffic } from './torture/traffic.ts'
 import { upgradeCluster } from './torture/upgrade.ts'
@@ -49,6 +50,8 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- --backups N [--seed N]
        npm run torture -- --standbys N [--seed N]
        npm run torture -- --soak [--minutes N] [--cycles N]
+       npm run torture -- --soak --replicas N
+       npm run torture -- --soak --planted LEAKS
        npm run torture -- --nat [--minutes N]
        npm run torture -- --agents N [--upgrade COMMIT]
   --minutes N   run cycles of the selected faults in turn for N minutes (default 10)
@@ -84,7 +87,9 @@ ${INCIDENT_NAMES.join(', ').replace(/(.{1,96})(?: |$)/g, `${' '.repeat(16)}$1\n`
   --backups N   instead: a fault during each of N backups and restores of a database; 30 try all of them
   --standbys N  instead: a kill during each of N transfers and promotions of a database; 28 try all of them
   --soak        instead: rounds of deployments, backups and jobs under traffic; what the nodes hold must level off.
-                It lasts for --minutes (default 60), with --cycles rounds (default: 24 an hour)
+                It lasts for --minutes (default 60), with --cycles rounds (default: 24 an hour).
+                Its --planted leaks are 1, in the heap, and 2, outside of it
+  --replicas N  a soak in which only N replicas come and go on one node, without a pause
   --nat         instead: a site with two nodes behind NAT is quiet for --minutes (default 10), and is then drained
   --agents N    instead: ${AGENTS.min} to ${AGENTS.max} agents join, lose their leader and are partitioned.
                 With --upgrade, nine tenths of them begin with that release
@@ -130,6 +135,7 @@ const { values } = parseArgs({
     backups: { type: 'string' },
     standbys: { type: 'string' },
     soak: { type: 'boolean' },
+    replicas: { type: 'string' },
     nat: { type: 'boolean' },
     agents: { type: 'string' },
     help: { type: 'boolean' }
@@ -164,7 +170,7 @@ const incidentsIn = (list: string): readonly string[] =>
   list === 'all' ? INCIDENT_NAMES : list.split(',').map(name => INCIDENT_NAMES.includes(name) ? name : misused())
 
 function bugsIn (list: string): readonly Trial[] {
-  const all = values.calendar === true ? CALENDAR_BUGS : PLANTED_BUGS.map(trialOf)
+  const all = values.soak === true ? SOAK_BUGS : values.calendar === true ? CALENDAR_BUGS : PLANTED_BUGS.map(trialOf)
   return list === 'all' ? all : list.split(',').map(number => all[Number(number) - 1] ?? misused())
 }
 
@@ -179,9 +185,10 @@ async function broken (release?: OldRelease): Promise<number> {
   if (values.planted !== undefined) return await torturePlanted(say, bugsIn(values.planted))
   if (values.mixed === true) return (await tortureMixed(say, mixedPlan(), release?.hivemind)).length
   if (values.calendar === true) return (await tortureCalendar(say, values.short === true ? 'short' : seedOf())).length
+  if (values.replicas !== undefined) return await soak(say, churnPlan(whole(values.replicas, 1)))
   if (values.soak === true) {
     const minutes = whole(values.minutes, 60)
-    return await soak(say, { minutes, rounds: whole(values.cycles, Math.ceil(minutes * 24 / 60)) })
+    return await soak(say, teamPlan(minutes, whole(values.cycles, Math.ceil(minutes * 24 / 60))))
   }
   if (values.nat === true) return await tortureNat(say, whole(values.minutes, 10))
   if (values.agents !== undefined) {
@@ -218,7 +225,8 @@ if (values.help === true) {
   if (values.mixed !== true && (values.steps ?? values.release) !== undefined) misused()
   if (values.calendar === true ? values.mixed : values.short) misused()
   const hasMachines = values.mixed ?? values.calendar
-  if (hasMachines !== true && values.planted !== undefined) misused()
+  if ((hasMachines ?? values.soak) !== true && values.planted !== undefined) misused()
+  if (values.replicas !== undefined && (values.soak !== true || (values.minutes ?? values.cycles))) misused()
   // Its build needs the registry, which the network of the run does not reach.
   const release = values.release === undefined ? undefined : oldRelease(values.release) ?? misused()
   const { backups, standbys, incidents } = values

@@ -1,6 +1,9 @@
 /** How a soak tells a leak from what levels off. */
+import { readFileSync } from 'node:fs'
 import t from 'tap'
+import { applyMutant, pathOf } from '../mutants/mutant.ts'
 import { judgeGrowth, ROUNDS_MIN } from '../torture/soak/growth.ts'
+import { SOAK_BUGS } from '../torture/soak/planted.ts'
 
 const sampled = (valueAt: (round: number) => number, rounds = 60): number[] =>
   Array.from({ length: rounds }, (_, round) => valueAt(round))
@@ -26,6 +29,13 @@ t.test('a single step is no leak, whenever it comes', async t => {
 
 t.test('a rise within the tolerance is noise', async t => {
   t.equal(judgeGrowth(sampled(round => round / 8), 2).verdict, 'level')
+})
+
+t.test('the planted leaks fit the source', async t => {
+  for (const bug of SOAK_BUGS) {
+    const source = readFileSync(new URL(`../../${pathOf(bug)}`, import.meta.url), 'utf8')
+    t.not(applyMutant(bug, source), source, bug.id)
+  }
 })
 
 t.test('too few samples get no verdict', async t => {

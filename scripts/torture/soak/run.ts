@@ -1,17 +1,24 @@
 /**
  * A soak: nodes deploy, back up, run jobs and serve requests round after round, and what they hold must level off.
  *
- * Uses what `AppHosts` and `Workload` use. Call `enterOwnNetwork` first.
+ * Uses what `AppHosts` and the workloads use. Call `enterOwnNetwork` first.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { AppHosts, appsUnavailable } from '../../../test/support/app-hosts.ts'
 import { Cleanup, unavailable } from '../../../test/support/cleanup.ts'
 import { until } from '../../../test/support/fleet.ts'
+import { Churn } from './churn.ts'
 import { judgeGrowth, ROUNDS_MIN } from './growth.ts'
+import { Heaps } from './heaps.ts'
 import { type Quantity, type Reading, TOLERANCES, takeSample } from './samples.ts'
-import { NODES, Workload } from './workload.ts'
+import { Team, type Workload } from './workload.ts'
 
-export interface SoakOptions { readonly minutes: number, readonly rounds: number }
+export interface Plan {
+  readonly rounds: number
+  /** The time over which the rounds are spread. Without it, they follow each other at once. */
+  readonly minutes?: number
+  readonly workloadOf: (cluster: AppHosts) => Workload
+}
 type Say = (line: string) => void
 
 /** These are meant to grow for longer than a soak lasts, so they are printed with their limit and not judged. */
@@ -29,32 +36,37 @@ const LIMITS: Readonly<Record<string, string>> = {
   'roles/hivemind-backup/cache': 'it follows the repository, which is pruned daily'
 }
 
+export const teamPlan = (minutes: number, rounds: number): Plan =>
+  ({ minutes, rounds, workloadOf: cluster => new Team(cluster) })
+
+export const churnPlan = (replicas: number): Plan =>
+  ({ rounds: ROUNDS_MIN, workloadOf: cluster => new Churn(cluster, Math.ceil(replicas / ROUNDS_MIN)) })
+
 /** @returns the number of violations */
-export async function soak (say: Say, { minutes, rounds }: SoakOptions): Promise<number> {
+export async function soak (say: Say, { minutes, rounds, workloadOf }: Plan): Promise<number> {
   const lacking = appsUnavailable() || unavailable('restic', 'btrfs')
   if (lacking !== false) throw new Error(`a soak cannot run here: ${lacking}`)
   const [cleanup, ending] = [new Cleanup(), new AbortController()]
   try {
-    const cluster = new AppHosts(cleanup)
-    const agents = await cluster.fleet.voters(NODES)
-    const workload = new Workload(cluster)
-    await workload.start()
-    say(`soak in ${cluster.fleet.directory}: up to ${rounds} rounds in ${minutes} minutes`)
-    void workload.sendRequests(ending.signal)
+    const [heaps, cluster] = [new Heaps(cleanup), new AppHosts(cleanup)]
+    const workload = workloadOf(cluster)
+    const agents = await heaps.probing(async () => await cluster.fleet.voters(workload.nodes))
+    await workload.start(ending.signal)
+    say(`soak in ${cluster.fleet.directory}: up to ${rounds} rounds${minutes ? ` in ${minutes} minutes` : ''}`)
     const samples: Array<readonly Reading[]> = []
-    const [startMs, lengthMs] = [performance.now(), minutes * 60_000]
+    const [startMs, lengthMs] = [performance.now(), (minutes ?? Infinity) * 60_000]
     const elapsedMs = (): number => performance.now() - startMs
     let failures = 0
     for (let round = 1; round <= rounds && elapsedMs() < lengthMs; round++) {
       failures += await runRound(say, workload, round)
-      await pause(Math.max(0, round * lengthMs / rounds - elapsedMs()))
-      const sample = await until('a sample', async () => await takeSample(agents))
+      if (minutes !== undefined) await pause(Math.max(0, round * lengthMs / rounds - elapsedMs()))
+      const sample = await until('a sample', async () => await takeSample(agents, heaps))
       samples.push(sample)
       say(`round ${round}, ${(elapsedMs() / 1_000).toFixed(0)} s: ${totalsOf(sample)}`)
     }
     const leaks = reportGrowth(say, samples)
     const verdict = samples.length < ROUNDS_MIN ? `growth is only judged after ${ROUNDS_MIN} rounds` : `${leaks} leaks`
-    say(`soak: ${samples.length} rounds, ${workload.requests} requests; ${failures} failures; ${verdict}`)
+    say(`soak: ${samples.length} rounds, ${workload.summary}; ${failures} failures; ${verdict}`)
     const wasTooSlow = rounds >= ROUNDS_MIN && samples.length < ROUNDS_MIN
     return failures + leaks + Number(wasTooSlow)
   } finally {
@@ -90,10 +102,12 @@ function seriesOf (samples: ReadonlyArray<readonly Reading[]>, quantity: Quantit
   return series
 }
 
-/** Print all that has risen since the first round. @returns the number of leaks */
+/** Print the memory of agents and roles, and all else that has risen. @returns the number of leaks */
 export function reportGrowth (say: Say, samples: ReadonlyArray<readonly Reading[]>, limits = LIMITS): number {
+  const probed = seriesOf(samples, 'heap MiB')
   let leaks = 0
   for (const quantity of QUANTITIES) {
+    const isMemory = quantity === 'heap MiB' || quantity === 'memory MiB'
     for (const [owner, values] of seriesOf(samples, quantity)) {
       const { verdict, floors } = judgeGrowth(values, TOLERANCES[quantity])
       const [first = 0, last = 0, limit] = [values[0], values.at(-1), limits[owner]]
@@ -102,7 +116,8 @@ export function reportGrowth (say: Say, samples: ReadonlyArray<readonly Reading[
       if (verdict === 'growing' && limit === undefined) {
         leaks++
         say(`  VIOLATION: ${course}; all samples: ${values.map(rounded).join(' ')}`)
-      } else if (last - first > TOLERANCES[quantity]) say(limit === undefined ? course : `${course}; ${limit}`)
+      } else if (last - first > TOLERANCES[quantity] || (isMemory && probed.has(owner)))
+        say(limit === undefined ? course : `${course}; ${limit}`)
     }
   }
   return leaks

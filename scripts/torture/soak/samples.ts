@@ -8,10 +8,12 @@ import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
 import { processIds, run } from '@hivemind/system'
 import type { Agent } from '../../../test/support/fleet.ts'
+import type { Heap, Heaps } from './heaps.ts'
 
 /** For each quantity, the rise from one period to the next that counts as noise. */
 export const TOLERANCES = {
-  'memory MiB': 4, processes: 1, descriptors: 2, mounts: 1, devices: 1, rules: 2, resources: 2, files: 3, 'disk MiB': 1
+  'heap MiB': 1, 'memory MiB': 4, processes: 1, descriptors: 2, mounts: 1, devices: 1, rules: 2, resources: 2, files: 3,
+  'disk MiB': 1
 } as const
 export type Quantity = keyof typeof TOLERANCES
 
@@ -23,10 +25,11 @@ export type SampledAgent = Pick<Agent, 'name' | 'client' | 'dataDir' | 'prefix' 
 const MIB = 2 ** 20
 const linesOf = (text: string): string[] => text.split('\n').filter(line => line !== '')
 
-export async function takeSample (agents: readonly SampledAgent[]): Promise<readonly Reading[]> {
+/** @param heaps - with these, `memory MiB` is what a process has outside of its heap */
+export async function takeSample (agents: readonly SampledAgent[], heaps?: Heaps): Promise<readonly Reading[]> {
   const readings: Reading[] = []
   for (const agent of agents)
-    readings.push(...ofProcesses(agent), ...await ofKernel(agent), ...await ofFiles(agent))
+    readings.push(...await ofProcesses(agent, heaps), ...await ofKernel(agent), ...await ofFiles(agent))
   const resources = await agents[0]?.client.call('resource-list')
   const secrets = await agents[0]?.client.call('secret-list')
   for (const { kind } of resources?.items ?? []) readings.push(['resources', kind, 1])
@@ -34,22 +37,29 @@ export async function takeSample (agents: readonly SampledAgent[]): Promise<read
 }
 
 /** The programs in containers have other networks, and are not ours. */
-function ofProcesses (agent: SampledAgent): Reading[] {
+async function ofProcesses (agent: SampledAgent, heaps?: Heaps): Promise<Reading[]> {
   const networkOf = (pid: number): number => statSync(`/proc/${pid}/ns/net`).ino
   const network = networkOf(agent.pid)
-  return processIds().flatMap((pid): Reading[] => {
+  const readings = processIds().map(async (pid): Promise<Reading[]> => {
     try {
       if (networkOf(pid) !== network) return []
       const owner = `${pid === agent.pid ? 'agent' : programOf(pid)} on ${agent.name}`
+      const heap = await heaps?.of(pid)
       // Pages of files are left out, because they come and go with the pressure on the machine.
       const sizes = readFileSync(`/proc/${pid}/status`, 'utf8').matchAll(/^(?:RssAnon|RssShmem|VmSwap):\s+(\d+)/gm)
       return [
         ['processes', owner, 1], ['descriptors', owner, readdirSync(`/proc/${pid}/fd`).length],
-        ...Array.from(sizes, ([, kiB]): Reading => ['memory MiB', owner, Number(kiB) / 1_024])
+        ...Array.from(sizes, ([, kiB]): Reading => ['memory MiB', owner, Number(kiB) / 1_024]),
+        ...heap === undefined ? [] : ofHeap(owner, heap)
       ]
     } catch { return [] } // It has ended.
   })
+  return (await Promise.all(readings)).flat()
 }
+
+/** The garbage and free space of a heap follow V8's tuning, so only its living objects count. */
+const ofHeap = (owner: string, { retainedBytes, residentBytes }: Heap): Reading[] =>
+  [['heap MiB', owner, retainedBytes / MIB], ['memory MiB', owner, -residentBytes / MIB]]
 
 /** A role runs in its home, which has its name. */
 function programOf (pid: number): string {

@@ -9,8 +9,22 @@ import { APP, Shop, WEB } from '../../../test/applications/shop.ts'
 import type { AppHosts } from '../../../test/support/app-hosts.ts'
 import { expectOk, until } from '../../../test/support/fleet.ts'
 
+/** By their names. */
+export type Steps = Readonly<Record<string, () => Promise<unknown>>>
+
+export interface Workload {
+  readonly nodes: number
+  /** How much it has done so far. */
+  readonly summary: string
+  /** What has failed beside the steps, until somebody takes it out. */
+  readonly failures: string[]
+  /** @param signal - ends what it does beside the steps */
+  start: (signal: AbortSignal) => Promise<void>
+  steps: (round: number) => Steps
+}
+
 /** Two have all that passes between nodes. Each gets one replica, so that all rounds end alike. */
-export const NODES = 2
+const NODES = 2
 const JOB = 'report'
 const REQUEST_PAUSE_MS = 500
 const LAYER_BYTES = 256 * 1_024
@@ -56,12 +70,12 @@ ${BASE}services:
 volumes: { data: {} }
 `
 
-export class Workload {
-  requests = 0
-  /** The requests that have failed, until somebody takes them out. */
+export class Team implements Workload {
+  readonly nodes = NODES
   readonly failures: string[] = []
   readonly #cluster: AppHosts
   readonly #project: string
+  #requests = 0
 
   constructor (cluster: AppHosts) {
     this.#cluster = cluster
@@ -70,16 +84,18 @@ export class Workload {
     this.#write('image/Dockerfile.web', steps.join('\n'))
   }
 
-  async start (): Promise<void> {
+  get summary (): string { return `${this.#requests} requests` }
+
+  async start (signal: AbortSignal): Promise<void> {
     const repository = join(this.#cluster.fleet.directory, 'repository')
     mkdirSync(repository)
     const { recoveryKey } = JSON.parse(await this.#cluster.hivemind('secret', 'rotate', '-o', 'json')).item
     await this.#cluster.hivemind('backup', 'enable', repository, '--recovery-key-file', this.#write('key', recoveryKey))
     await this.#deploy(0)
+    void this.#sendRequests(signal)
   }
 
-  /** The steps of a round, by their names. */
-  steps (round: number): Readonly<Record<string, () => Promise<unknown>>> {
+  steps (round: number): Steps {
     const command = ['app', 'run', APP, JOB, '--entrypoint', 'busybox', 'true']
     return {
       'the deployment': async () => await this.#deploy(round),
@@ -92,11 +108,11 @@ export class Workload {
   }
 
   /** Send two requests a second to the balancers in turn. */
-  async sendRequests (signal: AbortSignal): Promise<void> {
+  async #sendRequests (signal: AbortSignal): Promise<void> {
     const { addresses } = this.#cluster
     for (; !signal.aborted; await pause(REQUEST_PAUSE_MS)) {
-      const address = addresses[this.requests++ % NODES] ?? ''
-      const { status, body } = await get(address, WEB, `/cgi-bin/about/${this.requests}`)
+      const address = addresses[this.#requests++ % NODES] ?? ''
+      const { status, body } = await get(address, WEB, `/cgi-bin/about/${this.#requests}`)
         .catch(error => ({ status: 0, body: String(error) }))
       if (status !== 200) this.failures.push(`a request to ${address} has failed: ${status} ${body.slice(0, 120)}`)
     }
