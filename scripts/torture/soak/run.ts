@@ -18,6 +18,7 @@ export interface Plan {
   /** The time over which the rounds are spread. Without it, they follow each other at once. */
   readonly minutes?: number
   readonly workloadOf: (cluster: AppHosts) => Workload
+  readonly limits?: typeof LIMITS
 }
 type Say = (line: string) => void
 
@@ -39,11 +40,14 @@ const LIMITS: Readonly<Record<string, string>> = {
 export const teamPlan = (minutes: number, rounds: number): Plan =>
   ({ minutes, rounds, workloadOf: cluster => new Team(cluster) })
 
-export const churnPlan = (replicas: number): Plan =>
-  ({ rounds: ROUNDS_MIN, workloadOf: cluster => new Churn(cluster, Math.ceil(replicas / ROUNDS_MIN)) })
+export const churnPlan = (replicas: number): Plan => ({
+  rounds: ROUNDS_MIN, workloadOf: cluster => new Churn(cluster, Math.ceil(replicas / ROUNDS_MIN)),
+  // Without pauses, their size depends on when a sample is taken. The other plan judges them.
+  limits: { ...LIMITS, 'the firewalls': 'the rules of former replicas stay for up to 30 seconds' }
+})
 
 /** @returns the number of violations */
-export async function soak (say: Say, { minutes, rounds, workloadOf }: Plan): Promise<number> {
+export async function soak (say: Say, { minutes, rounds, workloadOf, limits }: Plan): Promise<number> {
   const lacking = appsUnavailable() || unavailable('restic', 'btrfs')
   if (lacking !== false) throw new Error(`a soak cannot run here: ${lacking}`)
   const [cleanup, ending] = [new Cleanup(), new AbortController()]
@@ -64,7 +68,7 @@ export async function soak (say: Say, { minutes, rounds, workloadOf }: Plan): Pr
       samples.push(sample)
       say(`round ${round}, ${(elapsedMs() / 1_000).toFixed(0)} s: ${totalsOf(sample)}`)
     }
-    const leaks = reportGrowth(say, samples)
+    const leaks = reportGrowth(say, samples, limits)
     const verdict = samples.length < ROUNDS_MIN ? `growth is only judged after ${ROUNDS_MIN} rounds` : `${leaks} leaks`
     say(`soak: ${samples.length} rounds, ${workload.summary}; ${failures} failures; ${verdict}`)
     const wasTooSlow = rounds >= ROUNDS_MIN && samples.length < ROUNDS_MIN
