@@ -6,7 +6,7 @@
  * firewall does. The private key is kept only in the device: a new device has a new one.
  */
 import { readlinkSync } from 'node:fs'
-import { commandLineOf, findProgram, type ProgramError, processIds, run } from '@hivemind/system'
+import { commandLineOf, findProgram, ProgramError, processIds, run } from '@hivemind/system'
 import { changeLinks, enableIpv6, type Links } from './links.ts'
 import { tunnelDevice } from './names.ts'
 import { addressOf, type DevicePeer, planPeers, type TunnelPeer, WIREGUARD_PORT } from './peers.ts'
@@ -86,6 +86,13 @@ async function ensureKey (device: string): Promise<string> {
   return await wg('show', device, 'public-key')
 }
 
+/** The dump begins with the private key. An error must not quote it, because errors become problems that all read. */
+async function readDump (device: string): Promise<readonly string[][]> {
+  try {
+    return (await wg('show', device, 'dump')).split('\n').map(line => line.split('\t'))
+  } catch (error) { throw error instanceof ProgramError ? new ProgramError('wg', { ...error, stdout: '' }) : error }
+}
+
 /** A line of `wg show DEVICE dump` after the first. */
 function readPeer (fields: readonly string[]): DevicePeer {
   const [publicKey = '', , endpoint, allowedIps = '', handshakeAt, , , keepalive] = fields
@@ -99,7 +106,7 @@ function readPeer (fields: readonly string[]): DevicePeer {
 export async function connectPeers (
   { device }: Tunnel, peers: readonly TunnelPeer[], isBehindNat: boolean
 ): Promise<ReadonlyMap<string, ConnectedPeer>> {
-  const [[, , port] = [], ...rows] = (await wg('show', device, 'dump')).split('\n').map(line => line.split('\t'))
+  const [[, , port] = [], ...rows] = await readDump(device)
   const present = rows.map(readPeer)
   const { changes, keys } = planPeers(peers, present, isBehindNat)
   if (port !== String(WIREGUARD_PORT)) await listen(device)
