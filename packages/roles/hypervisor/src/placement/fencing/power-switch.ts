@@ -1,7 +1,7 @@
 /** Finds the way to switch a node off: the provider of its machine, or else the command of the settings. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { CLOUD_NAMES, type CloudName, openPower, type ServerState } from '@hivemind/clouds'
-import { MACHINE, pickFields, readRows } from '@hivemind/contracts'
+import { MACHINE, pickFields, readRows, separatedByNat } from '@hivemind/contracts'
 import { addressesOf } from '@hivemind/role'
 import { run } from '@hivemind/system'
 import { parseMachine } from '../config.ts'
@@ -82,7 +82,10 @@ function mismatchOf ({ isOfFleet }: Server, found: ServerState, host: Host, { me
   return other === undefined || owners.some(({ id }) => id === host.id) ? null : `has the address of ${other.name}`
 }
 
-function commandSwitch ({ id, name }: Host, { config: { fence }, view, signal }: PlacementContext): PowerSwitch {
+function commandSwitch (host: Host, { config: { fence }, self, view, signal }: PlacementContext): PowerSwitch {
+  const { id, name } = host
+  if (separatedByNat(view.members.get(self.id) ?? {}, host) && fence.command.some(word => word.includes('{address}')))
+    throw new Error(`${name} is behind NAT, so {address} in fence.command may be another machine; use {name} or {id}`)
   const [address = ''] = addressesOf(view.members.get(id) ?? { addresses: [] })
   const [program = '', ...words] = fence.command.map(word =>
     word.replaceAll('{name}', name).replaceAll('{id}', id).replaceAll('{address}', address))
