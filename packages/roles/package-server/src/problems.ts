@@ -8,6 +8,8 @@ export function packageProblems (
   { wanted, others }: Pick<PackageView, 'wanted' | 'others'>,
   served: string
 ): readonly Problem[] {
-  if (wanted === null || [served, ...others.map(({ sha256 }) => sha256)].includes(wanted.sha256)) return []
-  return [problem('package-missing', `package/${wanted.sha256.slice(0, 12)}`, {})]
+  if (wanted === null || served === wanted.sha256) return []
+  const sources = others.filter(({ sha256 }) => sha256 === wanted.sha256)
+  if (sources.some(({ isBehindNat }) => !isBehindNat)) return []
+  return [problem('package-missing', `package/${wanted.sha256.slice(0, 12)}`, { isBehindNat: sources.length > 0 })]
 }

@@ -12,14 +12,21 @@ import {
   pickFields,
   readFacts,
   readRows,
-  SERVED_PACKAGE
+  SERVED_PACKAGE,
+  separatedByNat
 } from '@hivemind/contracts'
 import { addressesOf, type RoleState } from '@hivemind/role'
 
 export type WantedPackage = DefinitionOf<typeof PACKAGE>
 
 /** A node that serves a package, with the URLs of the package. */
-export interface ServingNode { readonly node: string, readonly sha256: string, readonly urls: readonly string[] }
+export interface ServingNode {
+  readonly node: string
+  readonly sha256: string
+  readonly urls: readonly string[]
+  /** Whether it is behind a router that this node does not share. */
+  readonly isBehindNat: boolean
+}
 
 export interface PackageView {
   readonly wanted: WantedPackage | null
@@ -33,10 +40,12 @@ const MACHINE_KEY = pickFields(MACHINE, 'state', 'bootKey')
 
 export function selectView ({ self, members, resources, feeds }: RoleState): PackageView {
   const served = readFacts(SERVED_PACKAGE, feeds)
+  const own = members.find(({ id }) => id === self.id) ?? {}
   const others = members.filter(({ id, reachable }) => reachable && id !== self.id).flatMap(member => {
     const facts = served.get(member.id)?.facts
     if (facts === undefined) return []
-    return [{ node: member.name, sha256: facts.sha256, urls: packageUrls(facts, addressesOf(member)) }]
+    const urls = packageUrls(facts, addressesOf(member))
+    return [{ node: member.name, sha256: facts.sha256, urls, isBehindNat: separatedByNat(own, member) }]
   })
   const keys = readRows(MACHINE_KEY, resources).flatMap(({ row, definition: { state, bootKey } }) =>
     bootKey !== undefined && (state === 'requested' || state === 'booting') ? [[row.name, bootKey] as const] : [])
