@@ -113,7 +113,7 @@ export function selectView ({ members, resources, feeds, lineage }: RoleState): 
   const oldNames = new Map(machines.filter(({ pool }) => !names.has(pool)).map(({ poolId, pool }) => [poolId, pool]))
   const pools = poolRows.map(row => readPool(row, oldNames.get(row.id)))
   const spending = resources.find(({ kind, name }) => kind === SPENDING_KIND && name === SPENDING_NAME)
-  const [connections, served] = [readFacts(CONNECTIONS, feeds), readFacts(SERVED_PACKAGE, feeds)]
+  const connections = readFacts(CONNECTIONS, feeds)
   return {
     lineage: lineage || FIRST_LINEAGE,
     confirmedLineage: spending?.tags[LINEAGE_TAG],
@@ -129,10 +129,7 @@ export function selectView ({ members, resources, feeds, lineage }: RoleState): 
       .flatMap(({ row, definition: { capacity } }) => capacity === undefined ? [] : [[row.name, capacity]])),
     loadRows: resources.filter(({ kind }) => kind === LOAD_KIND),
     bootReports: bootReportsIn({ members, feeds }),
-    packages: members.filter(({ reachable }) => reachable).flatMap(member => {
-      const facts = served.get(member.id)?.facts
-      return facts === undefined ? [] : packageUrls(facts, addressesOf(member))
-    }).sort(),
+    packages: packagesIn({ members, feeds }),
     packageHash:
       readRows(PACKAGE_HASH, resources).find(({ row }) => row.name === PACKAGE_NAME)?.definition.sha256 ?? null,
     reports: members.flatMap(({ id, name: node, isDraining = false }) => {
@@ -143,6 +140,16 @@ export function selectView ({ members, resources, feeds, lineage }: RoleState): 
       return [{ node, version: versionOf(row), active, capacity, ...accepting === undefined ? {} : { accepting } }]
     })
   }
+}
+
+/** Nodes behind NAT come last: a new machine tries the URLs in order, and sends its reports only to the first few. */
+function packagesIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): readonly string[] {
+  const served = readFacts(SERVED_PACKAGE, feeds)
+  const { direct = [], hidden = [] } = Object.groupBy(members, one => one.isBehindNat ? 'hidden' : 'direct')
+  return [direct, hidden].flatMap(group => group.flatMap(member => {
+    const facts = served.get(member.id)?.facts
+    return facts === undefined || !member.reachable ? [] : packageUrls(facts, addressesOf(member))
+  }).sort())
 }
 
 function nodesIn (
