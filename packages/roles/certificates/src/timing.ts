@@ -17,8 +17,8 @@ const POLL_MS_MAX = 12 * 60 * MINUTE_MS
 /** A CA that wants every certificate renewed at once gets no more than one order in this time for each. */
 const SUGGESTED_MS_MIN = 60 * MINUTE_MS
 
-/** Let's Encrypt allows five failed validations of a name in an hour. */
-export const VALIDATIONS_MAX = 5
+/** Let's Encrypt blocks a name after five failed validations in an hour. */
+export const VALIDATIONS_MAX = 4
 const FAILED_MS = 2 * MINUTE_MS
 const FAILED_FACTOR = 3
 const FAILED_MS_MAX = 12 * 60 * MINUTE_MS
@@ -80,13 +80,13 @@ export function retryDelayMs (failures: number, isReached: boolean): number {
 }
 
 /**
- * When the CA may check a name again. The last validation that it allows in an hour is kept for the name's first move,
- * which may come after the usual retries have used the others.
+ * When the CA may check a name again.
  *
  * @param refusals - when validations have failed, the oldest first
+ * @param isAway - whether the name leads elsewhere, so that the last validation of an hour is kept for its arrival
  */
-export function nextValidationTime (refusals: readonly number[], now: number, isFirstMove = false): number {
-  const oldest = refusals.at(isFirstMove ? -VALIDATIONS_MAX : 1 - VALIDATIONS_MAX)
+export function nextValidationTime (refusals: readonly number[], now: number, isAway: boolean): number {
+  const oldest = refusals.at(isAway ? 1 - VALIDATIONS_MAX : -VALIDATIONS_MAX)
   return oldest === undefined ? now : Math.max(now, Math.min(now, oldest) + 61 * MINUTE_MS)
 }
 

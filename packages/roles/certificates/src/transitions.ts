@@ -7,7 +7,8 @@
 
 import { AuthorityError, UNREACHABLE, ValidationError } from './acme/authority.ts'
 import {
-  type Certificate, isOptionalWildcard, REFUSALS_MAX, refusalsOf, refusalTimes, refusedTag, shortened, wasIssued
+  type Certificate, isHere, isOptionalWildcard, REFUSALS_MAX, refusalsOf, refusalTimes, refusedTag, shortened,
+  wasIssued, wildcardBases
 } from './certificate.ts'
 import { type Change, type Stored, timeText } from './store.ts'
 import { nextValidationTime, renewalTime, retryDelayMs, VALIDATIONS_MAX } from './timing.ts'
@@ -61,7 +62,8 @@ export function afterFailure (present: Stored, error: Error, directory: string, 
   const waitMs = Math.max(askedMs, retryDelayMs(isRefused ? refusals : failures, isAnswer(error)))
   const isInvalid = error instanceof ValidationError
   const times = [...refusalTimes(present), ...isInvalid ? [now] : []].slice(-VALIDATIONS_MAX)
-  const nextAt = timeText(Math.max(now + waitMs, isInvalid ? nextValidationTime(times, now) : now))
+  const isAway = !wasIssued(present) && wildcardBases(present.names).length === 0 && !isHere(present.tags['dns'])
+  const nextAt = timeText(Math.max(now + waitMs, isInvalid ? nextValidationTime(times, now, isAway) : now))
   return {
     problem: error.message.slice(0, 512), failures, ordering: present.ordering && !isAnswer(error),
     nextAt: isOptionalWildcard(present) && refusals >= REFUSALS_MAX ? '' : nextAt,

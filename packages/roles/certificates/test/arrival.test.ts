@@ -28,8 +28,9 @@ function run (addressAt: (minute: number) => string, errorAt = (_minute: number)
   return { orders, one }
 }
 
-t.test('a name that seems to lead elsewhere gets the usual retries', async t => {
-  t.same(run(() => OLD).orders, [0, 2, 8, 26, 80, 242])
+t.test('a name that seems to lead elsewhere is retried too, but only three times in an hour', async t => {
+  t.same(run(() => OLD).orders, [0, 2, 8, 61, 115, 277])
+  t.same(run(() => OWN).orders, [0, 2, 8, 26, 80, 242])
 })
 
 t.test('a name is ordered when it moves to a balancer, or to an address that may forward to one', async t => {
@@ -38,8 +39,8 @@ t.test('a name is ordered when it moves to a balancer, or to an address that may
     t.same(minutes.filter(moved => !run(minute => minute < moved ? OLD : address).orders.includes(moved)), [])
 })
 
-t.test('while DNS changes at least every 25 minutes, no name has five failed validations in an hour', async t => {
-  const stays = fc.array(fc.integer({ min: 2, max: 25 }), { minLength: 2, maxLength: 30 })
+t.test('however DNS changes, no name has five failed validations in an hour', async t => {
+  const stays = fc.array(fc.integer({ min: 1, max: 70 }), { minLength: 2, maxLength: 30 })
   t.doesNotThrow(() => fc.assert(fc.property(stays, fc.shuffledSubarray([OWN, OLD, ROUTER], { minLength: 2 }),
     (stays, addresses) => {
       const answers = stays.flatMap((length, at) => Array.from({ length }, () => addresses[at % addresses.length]))
@@ -48,9 +49,9 @@ t.test('while DNS changes at least every 25 minutes, no name has five failed val
     }), { seed: 1 }))
 })
 
-t.test('only the first move of a name may follow four failed validations in an hour', async t => {
+t.test('the arrival of a name gets the fourth validation of an hour, and no move gets a fifth', async t => {
   const { orders } = run(minute => minute < 30 || minute % 2 === 1 ? OLD : OWN)
-  t.same(orders.slice(0, 6), [0, 2, 8, 26, 30, 63])
+  t.same(orders.slice(0, 5), [0, 2, 8, 30, 61])
 })
 
 t.test('addresses that rotate for ever soon cause no more orders', async t => {

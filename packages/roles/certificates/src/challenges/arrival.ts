@@ -2,7 +2,7 @@
  * Decides what follows when the DNS records of a name change after the CA has refused its first order. Pure.
  *
  * Behind a CDN or NAT, a name leads here although none of its addresses is ours. So any move is worth an order, and
- * the usual retries go on whatever DNS says. The tag `dns` has the last place, and `dns-moves` counts its changes.
+ * retries go on whatever DNS says. The tag `dns` has the last place, and `dns-moves` counts its changes.
  */
 import { type Certificate, digestOf, isHere, refusalTimes } from '../certificate.ts'
 import { type Change, type Stored, timeText } from '../store.ts'
@@ -36,7 +36,8 @@ export function afterLookup (present: Stored | Certificate, place: string, now: 
   const hasLeft = place === NOWHERE || (isHere(before) && !isHere(place))
   // If the last order has failed in another way, the CA may have asked us to wait.
   if (hasLeft || Date.parse(orderedAt) > (refusals.at(-1) ?? 0)) return { tags }
-  const at = Math.min(Date.parse(nextAt) || now, nextValidationTime(refusals, now, moves === 0))
+  const mayHaveArrived = moves === 0 || isHere(place)
+  const at = Math.min(Date.parse(nextAt) || now, nextValidationTime(refusals, now, !mayHaveArrived))
   // The backoff begins anew, because the CA may see the new records a little later than we do.
   return { tags, nextAt: timeText(at), failures: 0, problem: '' }
 }
