@@ -15,7 +15,7 @@ import * as z from 'zod'
 import { removalOf, USAGE_KIND, writeOf } from './usage-log.ts'
 
 /** These limits keep a definition below 16 KiB. */
-const [USERS_MAX, AWAITED_MAX] = [100, 256]
+const [USERS_MAX, AWAITED_MAX, LOST_MAX] = [100, 256, 8]
 /** The previous month is kept too, but is still open. */
 const CLOSED_MAX = MONTHS_KEPT - 1
 /** The source of the parts that add up all nodes without parts of their own. */
@@ -24,6 +24,8 @@ const TOGETHER = ''
 const header = z.object({
   month: z.string().regex(MONTH_PATTERN),
   awaited: z.array(z.string()),
+  /** The names of nodes that ceased to be proxies while they were awaited. */
+  lost: z.array(z.string()).default([]),
   isClosed: z.boolean(),
   /** Whether the month had ended before the history began. */
   isEarlier: z.boolean()
@@ -45,6 +47,7 @@ export interface RecentUsage {
   readonly bytesByNode: (month: string, name: string) => ReadonlyMap<string, number>
   /** The nodes that count traffic now. */
   readonly counters: () => readonly string[]
+  readonly nameOf: (node: string) => string
   /** Whether the last report of a node has its whole total for a month. */
   readonly hasDelivered: (node: string, month: string) => boolean
   /** Whether the saved usage of a node has all that it has reported for a month. */
@@ -94,6 +97,14 @@ export class MonthLog {
       .filter(node => counters.includes(node) && !this.#recent.hasDelivered(node, month))
   }
 
+  /** The names of the first few proxies that were removed before they had delivered a past month. */
+  lost (month: string): readonly string[] {
+    const { awaited = [], lost = [] } = this.#headerOf(month) ?? {}
+    const counters = this.#recent.counters()
+    const removed = awaited.filter(node => !counters.includes(node) && !this.#recent.hasDelivered(node, month))
+    return [...new Set([...lost, ...removed.map(node => this.#recent.nameOf(node))])].slice(0, LOST_MAX)
+  }
+
   /** The totals of a month before the previous one, including what is about to be written. */
   totals (month: string): ReadonlyMap<string, number> {
     const stored = this.#stored(month)
@@ -122,11 +133,11 @@ export class MonthLog {
 
   #planMonth (month: string, isClosed: boolean): readonly RoleFact[] {
     const before = this.#headerOf(month)
-    const missing = this.missing(month)
+    const [missing, lost] = [this.missing(month), this.lost(month)]
     const awaited = (before?.awaited ?? this.#recent.counters())
       .filter(node => missing.includes(node) || !(isClosed || this.#recent.isSaved(node, month))).slice(0, AWAITED_MAX)
     const write = (isClosed: boolean): RoleFact =>
-      writeOf(before?.row, `month.${month}`, { month, awaited, isClosed, isEarlier: this.isEarlier(month) })
+      writeOf(before?.row, `month.${month}`, { month, awaited, lost, isClosed, isEarlier: this.isEarlier(month) })
     // The header decides which nodes get parts of their own, so it must be in the log before any part.
     if (before === undefined) return [write(false)]
     if (before.isClosed === isClosed && before.awaited.length === awaited.length) return []

@@ -14,7 +14,7 @@ class History {
     const names = Array.from({ length: users }, (_, index) => String(index).padStart(63, 'u'))
     this.log = new MonthLog({
       isEmpty: () => false, names: () => names, bytesByNode: () => this.bytes, counters: () => ['a', 'b'],
-      hasDelivered: node => !this.away.has(node), isSaved: () => true
+      hasDelivered: node => !this.away.has(node), isSaved: () => true, nameOf: node => node
     })
   }
 

@@ -165,6 +165,22 @@ for (const day of ['02-02', '03-02', '11-20']) {
   })
 }
 
+for (const day of ['02-02', '03-02']) {
+  t.test(`January stays incomplete if a proxy is removed on ${day} without having delivered it`, async t => {
+    const site = new Site(t)
+    await site.on('01-31', { a: 100, b: 20 })
+    site.away.add('b')
+    await site.on(day)
+    site.proxies.clear()
+    for (const later of [day, '06-01']) {
+      await site.on(later)
+      await site.holder.restart().settled()
+      t.match(await site.report('2030-01'), { bytes: 120, complete: false, missing: ['b'], notes: [/of b did not/] })
+    }
+    t.has(await site.report('2030-04'), { complete: true })
+  })
+}
+
 t.test('the end of a month is saved at once, and a closed month no longer follows a proxy', async t => {
   const site = new Site(t)
   for (const time of ['01-31T23:58Z', '01-31T23:59Z']) await site.on(time, { a: 100 })

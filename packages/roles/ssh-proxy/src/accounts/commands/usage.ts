@@ -64,11 +64,13 @@ function monthReport (month: string, wanted: string | undefined, { users, usage 
   const hasEnded = month < monthOf(now)
   const missing = (hasEnded ? usage.history.missing(month) : usage.missing().map(({ id }) => id)).map(usage.nameOf)
   const notes = [...missingNotes(missing)]
+  const lost = hasEnded ? usage.history.lost(month) : []
+  if (lost.length > 0) notes.push(`incomplete: the last counts of ${lost.join(', ')} did not arrive before removal`)
   if (hasEnded && usage.history.isEarlier(month))
     notes.push(`incomplete: the history began after ${month}, so it has only what the proxies still knew then`)
   const shared = {
     month, until: `${addMonths(month, 1)}-01`, complete: hasEnded && notes.length === 0,
-    missing: missing.slice(0, MISSING_MAX)
+    missing: [...missing, ...lost].slice(0, MISSING_MAX)
   }
   const rows = totals.map(({ name, bytes, reporters }) =>
     ({ name, used: formatDecimalSize(bytes), bytes, ...shared, 'reported-by': reportersText(reporters) }))
