@@ -14,10 +14,18 @@ import { type FleetContext, type FleetView, SPENDING_KIND } from './view.ts'
 /** Cents by month and pool. */
 type History = ReadonlyMap<string, Ledger['cents']>
 
-function unclosedMonths ({ ledger: known, machines }: Pick<FleetView, 'ledger' | 'machines'>, now: number): History {
+const higherCosts = (...costs: ReadonlyArray<Ledger['cents']>): Ledger['cents'] =>
+  Object.fromEntries(costs.flatMap(cents => Object.entries(cents)).sort(([, one], [, other]) => one - other))
+
+function unclosedMonths ({ ledger: known, machines, closedMonths }: FleetView, now: number): History {
   const billed = machines.filter(wasCreated)
   const first = known.month || monthOf(Math.min(now, ...billed.map(({ ordered, since }) => ordered || since)))
-  return new Map(pastMonths(first, now).map(month => [month, costsIn(month, billed, known)]))
+  // A ledger that has followed a clock backwards lacks machines that the closed months include, so it lowers none.
+  const kept = (known.former?.month ?? '') > known.month ? closedMonths : []
+  return new Map(pastMonths(first, now).map(month => {
+    const { cents } = ledger.parse(kept.find(({ name }) => name === month)?.definition ?? {})
+    return [month, higherCosts(cents, costsIn(month, billed, known))]
+  }))
 }
 
 /** The costs of the months that have ended and are kept. */

@@ -8,8 +8,7 @@ import { monthOf } from '@hivemind/system'
 import * as z from 'zod'
 import type { MachineDefinition, Pool } from './pool.ts'
 
-/** Costs of machines that are gone. It is in the log, as the resource `spending/fleet`. */
-export const ledger = z.object({
+const monthLedger = z.object({
   /** Such as `2026-12`. */
   month: z.string().default(''),
   /** The costs by the name of the pool. */
@@ -20,6 +19,12 @@ export const ledger = z.object({
   counted: z.array(z.string()).default([]),
   /** The highest share of a budget that was reported, in percent: by channel and pool, such as `mail/px`. */
   notified: z.record(z.string(), z.int()).default({})
+})
+
+/** Costs of machines that are gone. It is in the log, as the resource `spending/fleet`. */
+export const ledger = monthLedger.extend({
+  /** The ledger that this one has replaced. It counts again if a wrong clock returns to its month. */
+  former: monthLedger.optional()
 })
 export type Ledger = z.output<typeof ledger>
 
@@ -37,8 +42,13 @@ export const monthStart = (now: number, later = 0): number => {
 }
 
 /** The ledger of the present month. */
-export const presentLedger = (known: Ledger, now: number): Ledger =>
-  known.month === monthOf(now) ? known : ledger.parse({ month: monthOf(now) })
+export function presentLedger (known: Ledger, now: number): Ledger {
+  const month = monthOf(now)
+  if (known.month === month) return known
+  const { former, ...replaced } = known
+  const present = former?.month === month ? former : ledger.parse({ month })
+  return known.month === '' ? present : { ...present, former: replaced }
+}
 
 /** What a machine costs in this month until some time. */
 function costUntil (
@@ -81,7 +91,7 @@ export function spendingOf (
 /** What each pool costs in a whole month, if the machines stay. The ledger must not be of a later month. */
 export function costsIn (month: string, machines: readonly BilledMachine[], known: Ledger): Ledger['cents'] {
   const start = Date.parse(month)
-  const pools = new Set([...Object.keys(known.cents), ...machines.map(({ pool }) => pool)])
+  const pools = new Set([...Object.keys(presentLedger(known, start).cents), ...machines.map(({ pool }) => pool)])
   const uncounted = machines.filter(({ name }) => !known.counted.includes(name))
   const costs = Array.from(pools, pool => [pool, spendingOf(pool, uncounted, known, start).committed] as const)
   return Object.fromEntries(costs.filter(([, cents]) => cents > 0))
