@@ -83,6 +83,10 @@ export const AGENT = casesOf('agent', [
       ...relayFindings(kernelWith({ name: 'b', forgedAt: mapOf({ c: 0 }) }))
     ]
   },
+  {
+    raises: ['many-join-tokens'],
+    compute: () => clusterFindings(controlWith({ tokens: mapOf(Array(LIMITS.tokensMax).fill({})) }))
+  },
   { raises: ['relayed'], compute: () => cutOffFindings(kernelWith({ pull: { from: 'b' } })) },
   {
     raises: ['old-log', 'unknown-voters'], on: 'c',

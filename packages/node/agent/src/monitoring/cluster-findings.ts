@@ -11,10 +11,12 @@ import { NAMES_SHOWN, someNames } from './problem-types/cluster.ts'
 import { finding } from './problem-types/index.ts'
 import { servingStep } from './problem-types/roles.ts'
 
+const TOKENS_WARNING_SHARE = 0.8
+
 /** @param cutOff - the members whose link to the leader is broken */
 export const clusterFindings = (control: Control, cutOff: readonly NodeId[] = []): readonly Finding[] => [
   ...unreachableNodes(control), ...shutOutNodes(control), ...unfinishedRotation(control), ...unsupportedSize(control),
-  ...SHIPPED_ROLES.flatMap(role => unserved(control, role)), ...unattendedKinds(control),
+  ...SHIPPED_ROLES.flatMap(role => unserved(control, role)), ...unattendedKinds(control), ...manyJoinTokens(control),
   ...[...control.roles.values()].flatMap(role =>
     [...missingHolder(control, role, cutOff), ...stoppedUpdate(control, role), ...missingProviders(control, role)])
 ]
@@ -53,6 +55,11 @@ export function linkFindings (control: Control, links: readonly BrokenLink[]): r
 
 function unsupportedSize ({ members: { size } }: Control): readonly Finding[] {
   return size <= LIMITS.membersSupported ? [] : [finding('cluster-size', 'cluster', { size })]
+}
+
+/** A pool spends a token on each machine, and only a new epoch removes them. */
+function manyJoinTokens ({ tokens: { size } }: Control): readonly Finding[] {
+  return size < LIMITS.tokensMax * TOKENS_WARNING_SHARE ? [] : [finding('many-join-tokens', 'cluster', { size })]
 }
 
 function unfinishedRotation (control: Control): readonly Finding[] {

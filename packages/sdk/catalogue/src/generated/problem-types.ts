@@ -13,6 +13,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' unconfirmed': {"about":["node","role","cluster"],"reporter":"voter","hidesOthers":true},
   ' link-broken': {"about":["node"],"reporter":"voter"},
   ' cluster-size': {"about":["cluster"],"reporter":"voter"},
+  ' many-join-tokens': {"about":["cluster"],"reporter":"voter"},
   ' rotation-unfinished': {"about":["secrets"],"reporter":"voter","adminOnly":true},
   ' recovery-key-unseen': {"about":["secrets"],"reporter":"voter","adminOnly":true},
   ' data-directory-fails': {"about":["node"],"reporter":"own-node"},

@@ -95,6 +95,15 @@ export const CLUSTER_TYPES = {
     ]
   }),
 
+  'many-join-tokens': defineProblem({
+    about: ['cluster'], reporter: 'voter', severity: 'warning', afterMs: 0,
+    meaning: 'The cluster is near its limit of join tokens, at which pools can add no machines.',
+    advice: 'Remove the spent ones with `epoch bump`.',
+    cause: ({ size }: { size: number }) =>
+      `the cluster has ${size} join tokens, and can create no more than ${LIMITS.tokensMax}`,
+    remedy: () => [step('Remove those that are used, revoked or expired: ', hivemind`epoch bump`)]
+  }),
+
   'rotation-unfinished': defineProblem({
     about: ['secrets'], reporter: 'voter', severity: 'warning', adminOnly: true,
     meaning: 'Some secrets still need an older key.',
