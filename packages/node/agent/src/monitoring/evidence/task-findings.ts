@@ -1,9 +1,10 @@
 /** The cron jobs and tasks that have failed, did not run, or do not end, according to the log. Pure. */
 import { LIMITS } from '@hivemind/base'
 import {
-  ANY_HOLDER, blocksQueue, type Control, type CronJob, isUnreachable, openTargets, rowKey, type Task, tasksKeepMs
+  ANY_HOLDER, blocksQueue, type Control, type CronJob, isUnreachable, lastFinished, openTargets, rowKey, runsIn,
+  type Task, tasksKeepMs
 } from '@hivemind/control'
-import { failureOf, lastFinished, runsIn } from '../../cron/results.ts'
+import { failureOf } from '../../cron/results.ts'
 import type { Finding } from '../finding.ts'
 import { NAMES_SHOWN } from '../problem-types/cluster.ts'
 import { finding } from '../problem-types/index.ts'
