@@ -9,9 +9,10 @@ t.test('exactly one role extends each command that needs a single implementation
     t.type(await ROLE_CLIENTS.soleExtensionOf(point), 'function', point)
 })
 
-t.test('the overrides for images, shadows and imports match the asks of declared commands', async t => {
+t.test('the overrides for images, shadows, imports and reports match the asks of declared commands', async t => {
   const overridden = SHIPPED_ROLES.flatMap(({ name: role, commands }) => commands
     .filter(({ ask }) => ROLE_CLIENTS.overrideOf(role, ask) !== undefined).map(command => commandOf(role, command)))
-  t.same(overridden.map(({ name }) => name).sort(), ['image import', 'image pull', 'shadow start', 'user import'])
+  t.same(overridden.map(({ name }) => name).sort(),
+    ['image import', 'image pull', 'scale budget', 'shadow start', 'user import', 'user usage'])
   t.ok(overridden.find(({ name }) => name === 'shadow start')?.options['yes'], 'a risky flag brings --yes')
 })
