@@ -162,7 +162,8 @@ async function entriesOf (type: string, work: () => Promise<unknown>): Promise<s
   const { meta: { index } } = await client.call('role-list')
   await work()
   const { items } = await client.call('log-read', { query: { from: index + 1 } })
-  return items.filter(row => row.type === type && row.reason !== '' && row.reason !== 'used')
+  // Roles write some entries on a timer, without a caller.
+  return items.filter(row => row.type === type && !['', 'used', 'a month has ended'].includes(row.reason))
     .map(({ actor, reason }) => `${actor}: ${reason}`)
 }
 
