@@ -12,7 +12,9 @@ import type { Pool } from './pool.ts'
 
 /** The handshakes of ssh count too, and must be far below 1 % of this. */
 const FILE_BYTES = 16_000_000
-const QUOTA_BYTES = 2 * FILE_BYTES
+/** The end of a quota drops what is still on its way to the client, so small files use up the last of it. */
+const [SMALL_FILES, SMALL_FILE_BYTES] = [4, 125_000]
+const QUOTA_BYTES = 2 * FILE_BYTES + SMALL_FILES * SMALL_FILE_BYTES
 const USERS = { regular: 'ada', limited: 'bob', guest: 'eve' } as const
 
 interface ReportRow { readonly name: string, readonly bytes: number, readonly complete: boolean }
@@ -56,12 +58,18 @@ export class Usage implements Subject {
     for (const user of Object.values(USERS)) {
       for (const host of this.#pool.hosts) {
         if (!this.#mayLogIn(user)) continue
-        const bytes = await this.#download(user, host, FILE_BYTES)
-        this.#downloads.push({ month: monthOf(this.#site.now), user, bytes })
-        // The quota may end a download just before its end.
-        if (bytes < 0.99 * FILE_BYTES) throw new Error(`${user} has got only ${bytes} bytes at ${host}`)
+        const bytes = await this.#countedDownload(user, host, FILE_BYTES)
+        if (bytes < FILE_BYTES) throw new Error(`${user} has got only ${bytes} bytes at ${host}`)
+        if (this.#mayLogIn(user)) continue
+        for (let file = 0; file < SMALL_FILES; file++) await this.#countedDownload(user, host, SMALL_FILE_BYTES)
       }
     }
+  }
+
+  async #countedDownload (user: string, host: string, size: number): Promise<number> {
+    const bytes = await this.#download(user, host, size)
+    this.#downloads.push({ month: monthOf(this.#site.now), user, bytes })
+    return bytes
   }
 
   async * #checkReport (month: string): AsyncIterable<string> {
@@ -82,7 +90,7 @@ export class Usage implements Subject {
 
   #mayLogIn (user: string): boolean {
     const { now, calendar } = this.#site
-    if (user === USERS.limited) return this.#movedBy(user, monthOf(now)) < 0.99 * QUOTA_BYTES
+    if (user === USERS.limited) return this.#movedBy(user, monthOf(now)) < 2 * FILE_BYTES
     return user !== USERS.guest || now < calendar.expiryMs
   }
 
