@@ -197,6 +197,8 @@ class UsageTable implements LiveUsage, RecentUsage {
     const isPossible = changed.every(([, fact]) => largestMonth(daysIn(fact)) <= this.#limit.monthBytesMax)
     const growth = isPossible ? growthOf(before, row.facts, now, this.#periods) : Infinity
     if (!this.#limit.admits(origin, growth, savedAt, now)) return
+    // A proxy that stops leaves a row without facts, which must not replace counts that the log still lacks.
+    if (Object.keys(row.facts).length === 0) return
     this.#last.set(origin, row)
     for (const [name] of changed) this.#reported.add(name)
   }

@@ -217,3 +217,16 @@ t.test('the saved usage of release 0.1.4 enters the history, which marks the mon
   await t.rejects(site.report('2029-11'), /known from 2029-12/)
   await t.rejects(site.report('2030-13'), /expected a month/)
 })
+
+t.test('a proxy that is disabled between two saves keeps all that it has reported', async t => {
+  const site = new Site(t)
+  for (const time of ['01-10', '01-10T00:30Z']) await site.on(time, { a: 100 })
+  await site.holder.apply({
+    members: [{ id: 'Na', name: 'a', addresses: [], reachable: true, publishes: [] }],
+    feeds: [{ topic: USAGE, origin: 'Na', boot: 1, seq: Date.now() + 1, at: Date.now(), facts: {} }]
+  }).settled()
+  t.equal(await site.bytes('2030-01'), 200)
+  await site.holder.run('every.saved')
+  await site.holder.restart().settled()
+  t.equal(await site.bytes('2030-01'), 200, 'the log has it')
+})
