@@ -49,7 +49,12 @@ export class Scheduler {
   #due (job: CronJob, now: WallMs): CronBodies['cron-ticked'] | null {
     const schedule = this.#schedule(job)
     if (schedule === null || now < this.#nextTime(job, schedule)) return null
-    return nextCronTick(job, timesBetween(schedule, job.tickedAt, now), now)
+    const times = timesBetween(schedule, job.tickedAt, now)
+    const tick = nextCronTick(job, times, now)
+    if (tick === null || !tick.run || tick.scheduled !== times.at(-1)) return tick
+    // The times of a long outage come in several lists, and only the last list gets the task that makes up for them.
+    const hasMore = (schedule.nextRun(tick.scheduled) ?? Number.POSITIVE_INFINITY) <= now
+    return hasMore ? { ...tick, missed: tick.missed + 1, run: false } : tick
   }
 
   #nextTime ({ id, schedule: text, zone, tickedAt: after }: CronJob, schedule: Schedule): number {

@@ -89,3 +89,17 @@ t.test('a random delay is the same for every leader, and within its limit', asyn
   await nextTurn()
   t.equal(control.tasks.size, 1)
 })
+
+t.test('one task makes up for more missed runs than one tick covers', async t => {
+  const { control, conditions, add, make, proposed } = leader()
+  add('often', { schedule: '*/5 * * * *' })
+  conditions.now = at('2026-01-09T00:03Z')
+  const scheduler = make()
+  for (let round = 0; round < 5; round++) {
+    scheduler.proposeDue()
+    await nextTurn()
+  }
+  t.ok(proposed.length > 1)
+  t.same([...control.tasks.keys()], [`often.${at('2026-01-09T00:00Z') / 1_000}`])
+  t.equal(proposed.reduce((sum, { missed }) => sum + missed, 0), 8 * 24 * 12 - 1)
+})
