@@ -4,6 +4,7 @@ import {
 } from '@hivemind/contracts'
 import { isVxlan, type Network } from '../../shared/network.ts'
 import { type Declared, isReplica, isStandby, isVolume } from '../../shared/vm.ts'
+import { resourceNameOf } from '../../shared/volume.ts'
 import type { Host, PlacementView } from '../view.ts'
 
 type View = Pick<PlacementView, 'hosts'> & Partial<Pick<PlacementView, 'networks' | 'rows'>>
@@ -25,6 +26,9 @@ function succeeds ({ name, replica }: Declared, other: Declared, host: Host): bo
   return replica.application === application && replica.service === service &&
     (replica.revision !== revision || host.isDraining)
 }
+
+const mountsOneOf = ({ volumes = [] }: Declared, others: readonly Declared[]): boolean =>
+  volumes.map(({ name }) => resourceNameOf(name)).some(volume => others.some(({ name }) => name === volume))
 
 export class Connectivity {
   readonly #view: View
@@ -81,6 +85,8 @@ export class Connectivity {
     const byHost = this.#guests.get(network)
     // If a tunnel fails under a running application, its public side must still be able to take over.
     if (byHost === undefined || (byHost.has(host) && host.observedAddress === undefined)) return undefined
+    // A replica can run only beside its volume, and an update stops its predecessor, so a refusal would be an outage.
+    if (mountsOneOf(vm, byHost.get(host) ?? [])) return undefined
     for (const [other, guests] of byHost) {
       const obstacle = obstacleBetween(host.id, other.id, this.#view, network.encrypted === true)
       if (obstacle === null || this.#isLeftOut(other)) continue

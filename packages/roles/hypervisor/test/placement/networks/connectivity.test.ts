@@ -61,6 +61,16 @@ t.test('the public side of a split application still takes replicas', async t =>
   t.match(refusals(WEB, [replica('web', 'a'), replica('web', 'b')], { a: failing('b') }), /^b: [^;]*; c: [^;]*$/)
 })
 
+t.test('a replica of a split application still gets the node of its volume', async t => {
+  const onB = readVm(row('volume.data', { ...volumeDefinition(16), installed: true }, 'b')) as Vm
+  const refusalsWith = (name: string): string => {
+    const db = { ...replica('db'), volumes: [{ name, path: '/data', readOnly: false }] } as Vm
+    return refusals(db, [db, onB, replica('web', 'c')], { b: failing('c') })
+  }
+  t.match(refusalsWith('data'), /^a: [^;]*; c: [^;]*$/)
+  t.match(refusalsWith('other'), /b: it would not reach webc on c/)
+})
+
 t.test('a replica with a route stays where the public balancers reach it', async t => {
   const routed = replica('web', '', { services: [{ name: 'web', port: 80 }] })
   t.equal(refusals(routed, [], { a: failing('b') }),
