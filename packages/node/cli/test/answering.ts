@@ -108,6 +108,7 @@ const STANDARD: Answers = {
   'status': () => ({ item: status() }),
   'convergence-wait': () => ({ items: [] }),
   'config-list': () => ({ items: [] }),
+  'cron-list': () => ({ items: [] }),
   'role-list': () => ({ items: [] }),
   'member-list': () => ({ items: [member('a', { condition: 'self' }), member('b')] }),
   'service-list': () => ({ items: [], complete: true }),

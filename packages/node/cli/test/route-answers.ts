@@ -46,7 +46,7 @@ const role = {
   }
 }
 const roleWritten = { item: { ...PLACE, role: { name: 'pages', version: '1.1.0', revision: 3 } } }
-const task = {
+export const task = {
   id: 'T1', role: 'pages', action: 'fill', input: { by: 2 }, queue: 'q', holds: true, triesMax: 2, state: 'failed',
   waitsFor: '', targets: { waiting: 0, begun: 0, done: 1, failed: 1, gone: 0, cancelled: 0 }, open: 0,
   actor: 'operator', cause: '', addedIndex: 5, addedAt: TIME, endedIndex: 9, endedAt: TIME

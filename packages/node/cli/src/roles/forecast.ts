@@ -7,7 +7,7 @@ import { lossesOfRole, lossesOfWrite } from '@hivemind/command/roles'
 import { type Departure, departureOf, departureText, lostByRenaming, mayRunOn, type Node } from './departures.ts'
 
 /** If the agent does not answer, the command's own request reports that. */
-function asEmpty (error: unknown): { readonly items: readonly never[] } {
+export function asEmpty (error: unknown): { readonly items: readonly never[] } {
   if (error instanceof HivemindError) return { items: [] }
   throw error
 }

@@ -277,3 +277,11 @@ t.test('a task shows what it waits for, and its result at each target', async t 
   await t.rejects(client.call('task-add', { body: { role: 'lead', action: 'fill', selector: 'zone=ams' } }),
     { code: 'HIVE_NOT_FOUND' })
 })
+
+t.test('the reply to an update names the actions of the new version', async t => {
+  const { client, node } = await startServer(t)
+  const described = await node.describeRole()
+  node.describeRole = async () => ({ ...described, actions: [{ name: 'trim', about: '', repeatable: true }] })
+  const { item } = await client.call('role-update', { params: { name: 'lead' }, body: { dryRun: true } })
+  t.same(item.role.actions, ['trim'])
+})

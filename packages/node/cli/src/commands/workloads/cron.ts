@@ -2,11 +2,13 @@
 import type { CronJob } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
+import { announce } from '@hivemind/command/input'
 import {
   ageText, fields, formatDuration, printable, reasonOf, reasonOption, renderTable, resultOf,
   type Style, showOrWatch, showWritten
 } from '@hivemind/command/output'
 import { taskOf, taskOptions, taskStateCell, waitForTask } from '../../cluster/tasks.ts'
+import { forecastRun } from '../../roles/cron-forecast.ts'
 
 export const cronList = defineCommand({
   name: 'cron list',
@@ -122,6 +124,7 @@ export const cronRun = defineCommand({
   },
   async run ({ operands: [name = ''], options: { wait, detach, reason } }, context) {
     const client = await context.client()
+    await announce(context, await forecastRun(client, name), { yes: true })
     const reply = await client.call('cron-run', { params: { name }, body: reasonOf(reason) })
     if (!detach) return await waitForTask(context, reply.item.task.id, wait)
     showWritten(context, reply, `added ${reply.item.task.id}`)

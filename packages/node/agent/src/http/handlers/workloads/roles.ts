@@ -82,7 +82,8 @@ export const handlers: HandlersOf<'roles'> = {
         await proposeOne(call, draft(call, 'role-update-begun', fact, { reason })))
     await waitForApplied(call, written.index)
     const updated = { name, version: manifest.version, revision: from + 1, config: manifest.config as Settings }
-    return one(call, 'RoleUpdating', { ...written, role: updated }, 'linearizable')
+    const actions = (manifest.actions ?? []).map(action => action.name)
+    return one(call, 'RoleUpdating', { ...written, role: { ...updated, actions } }, 'linearizable')
   },
 
   async 'role-update-decide' (call) {

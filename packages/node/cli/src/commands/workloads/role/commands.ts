@@ -12,6 +12,7 @@ import {
 } from '@hivemind/command/output'
 import { awaitReady, codeNote, followUpdate, onOption, showAnswer } from '@hivemind/command/roles'
 import { knowsProblems } from '../../../compat.ts'
+import { jobsLosingAction, jobsLosingRole } from '../../../roles/cron-forecast.ts'
 import { isChosen, mayRunOn, type Node } from '../../../roles/departures.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
 import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
@@ -179,6 +180,7 @@ export const roleDisable = defineCommand({
       const isEligible = (node: Node): boolean =>
         on !== undefined && node.id !== on && node.name !== on.toLowerCase() && mayRunOn(role, node)
       await announce(context, await forecastRole(context, role, { isEligible, namesNodes: true }), { yes: true })
+      if (on === undefined) await announce(context, await jobsLosingRole(client, name), { yes: true })
     }
     await confirm(context, yes, name, [action, ...losses].join(', and '))
     for (const loss of yes ? losses : []) context.progress.print(`warning: this will ${loss}`)
@@ -259,17 +261,13 @@ export const roleUpdate = defineCommand({
         ? await previousOf(context, role)
         : { source: await nextSource(context, client, role, text, options), ...config !== undefined && { config } }
       if (isInPlace(role) && text !== null && next.source.at === role.source.at) context.progress.hint(codeNote(role))
-      const reply = await writeSettings(
-        context,
-        options,
-        () => config && role.config,
-        async isTried =>
-          await client.call('role-update', {
-            params: { name },
-            body: { ...next, ...dryRunOf(isTried), ...reasonOf(reason) }
-          }),
-        async () => await forecastRole(context, role, { config: next.config ?? role.config })
-      )
+      const write = async (isTried: boolean) => await client.call('role-update', {
+        params: { name }, body: { ...next, ...dryRunOf(isTried), ...reasonOf(reason) }
+      })
+      const reply = await writeSettings(context, options, () => config && role.config, write, async tried => [
+        ...await forecastRole(context, role, { config: next.config ?? role.config }),
+        ...await jobsLosingAction(client, name, async () => (tried ?? (await write(true)).item.role).actions)
+      ])
       const { version, revision } = reply.item.role
       showWritten(context, reply, `updating ${name} to ${version}, revision ${revision}`)
     }

@@ -140,4 +140,8 @@ const resetText = (role: string, keys: readonly string[]): readonly string[] => 
   : [`reset these settings of ${role}, which role update --set and --on would keep: ${keys.join(', ')}`]
 
 /** Agents of 0.1.1 name no settings in their reply. */
-interface Written { readonly name: string, readonly config?: Settings | undefined }
+interface Written {
+  readonly name: string
+  readonly config?: Settings | undefined
+  readonly actions?: readonly string[] | undefined
+}
