@@ -89,7 +89,7 @@ t.test('a value that the role refuses is named by its option', async t => {
 })
 
 t.test('a dry run checks and writes nothing, and only where the ask declares it', async t => {
-  t.match(await out('pool', 'add', 'west', '--dry-run'), /west +1\n\(dry run: nothing was changed\)/)
+  t.match(await out('pool', 'add', 'west', '--dry-run'), /west +1\nvalid \(dry run: nothing was changed\)/)
   t.match(await hivemind('pool', 'add', 'north', '--dry-run'), { stderr: /HIVE_KEY_TAKEN/ })
   t.match(await hivemind('pool', 'drain', '--dry-run'), { code: 2, stderr: /cannot be tried with --dry-run/ })
   t.match(await hivemind('role', 'ask', 'pool', 'drain', '--dry-run'), {

@@ -51,7 +51,7 @@ function showOutcome (
     return
   }
   if (output.form !== 'table') return
-  const line = written === undefined ? '(dry run: nothing was changed)' : logPositionText(output.style, written)
+  const line = written === undefined ? 'valid (dry run: nothing was changed)' : logPositionText(output.style, written)
   if (isJson === true) progress.hint(line)
   else output.write(`${line}\n`)
 }
