@@ -78,6 +78,8 @@ export class Statistics {
     const text = JSON.stringify({ facts, offer })
     if (text === this.#published) return
     if (this.#published !== '' && offer === this.#offer && performance.now() - this.#publishedMs < SESSIONS_MS) return
+    // A pool may now delete this machine at any moment, and with it what was not counted yet.
+    if (view.isDraining && used === 0) this.#countedMs = -Infinity
     publish(SESSIONS, { sessions: facts })
     this.reportConnections(context)
     const { port, service } = config
