@@ -9,6 +9,7 @@ import { hashesOf, imageRefusals, scaleRefusals } from '../releases/checks.ts'
 import { clashesOf } from '../releases/clashes.ts'
 import { stopInterruptions, switchInterruptions } from '../releases/consequences/interruptions.ts'
 import { lostFiles } from '../releases/consequences/lost-files.ts'
+import { scaleTunnelRefusals } from '../releases/consequences/missing-tunnels.ts'
 import { rolloutEndedBy } from '../releases/consequences/untested.ts'
 import type { WantedService } from '../releases/draft.ts'
 import { dataFindings } from '../releases/lost-data.ts'
@@ -170,7 +171,8 @@ export async function scale (
     ...plan.refusals, ...scaleRefusals(services, scale), ...imageRefusals(name, growing, inventory, false),
     ...scopedScaleRefusals(context.caller.scope, name, scale, context.view),
     ...growing.flatMap(one => sharingRefusal(one, wanted.get(one.name) ?? 0, application)),
-    ...clashesOf(context.view, name, grown), ...dataFindings(name, grown, snapshot, now).refusals
+    ...clashesOf(context.view, name, grown), ...dataFindings(name, grown, snapshot, now).refusals,
+    ...scaleTunnelRefusals(name, present, wanted, snapshot)
   ]
   const { serving } = application.app
   const after = present.map(one => ({ ...one, replicas: wanted.get(one.name) ?? one.replicas }))

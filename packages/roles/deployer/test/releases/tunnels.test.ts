@@ -2,7 +2,7 @@
 import { GUEST_TOPICS, type NodeTunnels, ROUTE_GROUPS, serviceSpec } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
 import t from 'tap'
-import { tunnelNotes, tunnelRefusals } from '../../src/releases/consequences/missing-tunnels.ts'
+import { scaleTunnelRefusals, tunnelNotes, tunnelRefusals } from '../../src/releases/consequences/missing-tunnels.ts'
 import { Snapshot } from '../../src/state/snapshot.ts'
 
 function cluster (ofB: NodeTunnels, c: Partial<MemberRow> = {}): Snapshot {
@@ -50,4 +50,14 @@ t.test('a replica is judged by the balancers that can reach it, and by every pub
   const judgesIn = (snapshot: Snapshot): string => snapshot.routeStatus(row, { row }).behind.join('')
   const clusters = [JOINED, SPLIT, IPV6, cluster({ working: ['c'], failing: ['a'] })]
   t.strictSame(clusters.map(judgesIn), ['abc', 'ab', 'ab', 'abc'])
+})
+
+t.test('scaling up is refused across a missing tunnel, and scaling down never is', async t => {
+  const present = [service('web', on('b')), service('db', on('c'))].map(one => ({ ...one, replicas: 2, number: 1 }))
+  const refusalOf = (counts: Record<string, number>, snapshot = SPLIT): string =>
+    scaleTunnelRefusals('shop', present, new Map(Object.entries(counts)), snapshot).join()
+  t.match(refusalOf({ web: 3 }), /^service web on b would not reach db on c: b and c are behind NAT/)
+  for (const web of [0, 1, 2]) t.equal(refusalOf({ web }), '')
+  t.equal(refusalOf({ web: 3, db: 0 }), '')
+  t.equal(refusalOf({ web: 3 }, JOINED), '')
 })

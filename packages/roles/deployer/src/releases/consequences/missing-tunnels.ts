@@ -60,6 +60,18 @@ export function tunnelRefusals (app: string, services: readonly Service[], snaps
   return [...new Set([...refusals, ...splits])].slice(0, LINES_MAX)
 }
 
+/** Refuse more replicas of a service that NAT cuts off. A service that does not grow is never the reason. */
+export function scaleTunnelRefusals (
+  app: string, present: ReadonlyArray<Omit<Service, 'keeps'> & { readonly number: number }>,
+  counts: ReadonlyMap<string, number>, snapshot: Snapshot
+): string[] {
+  if (snapshot.tunnels.ends.every(end => end.observedAddress === undefined)) return []
+  return tunnelRefusals(app, present.map(({ name, spec, number, replicas: before }) => {
+    const replicas = counts.get(name) ?? before
+    return { name, spec, replicas, keeps: replicas > before ? undefined : number }
+  }), snapshot)
+}
+
 function splitOf (demands: readonly Demand[], network: string, snapshot: Snapshot): string | undefined {
   const obstacleOf = (one: MemberRow, other: MemberRow): string | null =>
     snapshot.tunnels.lastingObstacle(one.id, other.id, snapshot.isEncrypted(network))
