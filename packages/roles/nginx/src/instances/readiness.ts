@@ -65,6 +65,9 @@ async function trafficObstacle (
 const PROBE_MS = 1_000
 const PROBES_MAX = 200
 
+/** Between two routers there may never be a path, so no wait would help. */
+const isAwaited = ({ nat }: Instance): boolean => nat !== 'tunnelled' && nat !== 'unusable'
+
 /**
  * Connects to one instance of each HTTP route on each node.
  *
@@ -76,10 +79,10 @@ export async function readinessObstacle (
 ): Promise<string> {
   if (unknownNodes.length > 0) return `it does not know the services of ${unknownNodes[0]} yet`
   const offered = routes
-    .filter(route => route.targets[0]?.type === 'service' && instancesOf(route, services).length > 0)
+    .filter(route => route.targets[0]?.type === 'service' && instancesOf(route, services).some(isAwaited))
   const untested = offered.find(route => instancesOf(route, sent).length === 0)
   if (untested !== undefined) return `no instance of route ${untested.name} has passed its test there`
-  const samples = new Map(offered.flatMap(route => instancesOf(route, sent)
+  const samples = new Map(offered.flatMap(route => instancesOf(route, sent).filter(isAwaited)
     .map(instance => [`route ${route.name} on ${instance.node}`, instance] as const)))
   const obstacles = await Promise.all([...samples].slice(0, PROBES_MAX).map(async ([name, instance]) => {
     const { ok } = await runProbe({ type: 'tcp', ...endpointOf(instance) }, { timeoutMs: PROBE_MS })

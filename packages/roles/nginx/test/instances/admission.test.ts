@@ -41,6 +41,16 @@ t.test('a balancer is ready once it knows, has tested and can reach the instance
   t.equal(await readinessObstacle([shop], { ...view, services: {} }, {}), '', 'no other balancer has one either')
 })
 
+t.test('a balancer behind NAT does not wait for a replica behind another router', { skip }, async t => {
+  const near = await nginx.serve('a', (_, answer) => answer.end())
+  const far = { ...near, node: 'b', port: await unusedPort(), nat: 'tunnelled' as const }
+  const alone = { services: { [POOL]: [far] }, unknownNodes: [] }
+  const both = { ...alone, services: { [POOL]: [near, far] } }
+  t.equal(await readinessObstacle([shop], alone, {}), '')
+  t.equal(await readinessObstacle([shop], both, both.services), '')
+  t.match(await readinessObstacle([shop], both, {}), /has passed its test/)
+})
+
 t.test('a test guesses HTTPS and a name for a wildcard first', async t => {
   const sent = (one: Route): readonly string[] =>
     testHeaders(one, { id: '10.0.0.5:80' }).map(headers => `${headers['x-forwarded-proto']}://${headers['host']}`)
