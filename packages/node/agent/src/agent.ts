@@ -88,7 +88,8 @@ export class Agent {
     const ending = Promise.withResolvers<number>()
     this.ended = ending.promise
     this.#ended = ending.resolve
-    const [calls, broadcasts] = [new PeerCalls(kernel), new Broadcasts(kernel)]
+    const calls: PeerCalls = new PeerCalls(kernel, to => nat.table.has(to) || nat.table.has(kernel.self))
+    const broadcasts = new Broadcasts(kernel)
     this.#runtime = new Runtime({
       kernel, identity, wal, db, log, directory, trace: switches,
       tickMs: settings.tickMs, retainEntries: settings.retainEntries,

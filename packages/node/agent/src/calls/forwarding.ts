@@ -53,6 +53,14 @@ export function readWrappedCall (given: unknown): WrappedCall {
   throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', 'this call cannot pass through a voter'))
 }
 
+/** The network and the limits know nodes only by their ids, and users know them by their names. */
+export function withNodeNames ({ control }: Membership, error: unknown): unknown {
+  if (!(error instanceof HivemindError) || !(error.code === 'HIVE_BUSY' || error.code.startsWith('HIVE_NET_')))
+    return error
+  const message = error.message.replace(/\w+/g, word => control.members.get(word as NodeId)?.name ?? word)
+  return message === error.message ? error : new HivemindError({ ...error.details, message }, { cause: error })
+}
+
 /** The first frame of a tunnel that a voter is to pass on. Any other tunnel begins with the bare ticket. */
 export const wrapTicket = (to: NodeId, ticket: string): string => `${FORWARD} ${to} ${ticket}`
 

@@ -12,7 +12,7 @@ import { type BulkWriter, type Net, type NetEvents, netErrorOf } from '@hivemind
 import { type CallMessage, decodeCall, decodeCallFrame, encodeCall, encodeCallFrame } from '@hivemind/wire'
 import {
   acceptsForwarded, FORWARD, FORWARDED, forwardersTo, forwardsTo, isForwardable, type Membership, readWrappedCall,
-  unwrapTicket, wrapTicket
+  unwrapTicket, withNodeNames, wrapTicket
 } from './forwarding.ts'
 import { PEER_SHARES } from './shares.ts'
 
@@ -43,13 +43,18 @@ export class PeerCalls {
   readonly #forwardedCalls = new SharedLimit(PEER_SHARES.forwardedCalls)
   readonly #forwardedTunnels = new SharedLimit(PEER_SHARES.forwardedTunnels)
   readonly #membership: Membership | undefined
+  readonly #crossesNat: (to: NodeId) => boolean
   #net: Net | null = null
   #served = 0
   #turn = 0
 
-  /** @param membership - without it, nothing passes through a voter */
-  constructor (membership?: Membership) {
+  /**
+   * @param membership - without it, nothing passes through a voter
+   * @param crossesNat - whether this node or the other one is behind NAT
+   */
+  constructor (membership?: Membership, crossesNat: (to: NodeId) => boolean = () => false) {
     this.#membership = membership
+    this.#crossesNat = crossesNat
     this.handle(FORWARD, (...call) => this.#forward(...call))
     this.handle(FORWARDED, (...call) => this.#answerForwarded(...call))
   }
@@ -78,14 +83,23 @@ export class PeerCalls {
   async * call (
     to: NodeId, name: string, input: unknown, signal: AbortSignal, large = false
   ): AsyncGenerator<unknown, void, void> {
-    yield * this.#route(claimantOfNode(this.#runningNet().self), to, { name, input }, signal, large)
+    try {
+      yield * this.#route(claimantOfNode(this.#runningNet().self), to, { name, input }, signal, large)
+    } catch (error) { throw this.#named(error, to) }
   }
 
   /** As `call`, within the share of a caller of the API. @throws {HivemindError} also HIVE_BUSY */
   async * callFor (
     claimant: Claimant, to: NodeId, name: string, input: unknown, signal: AbortSignal
   ): AsyncGenerator<unknown, void, void> {
-    yield * withinShare(this.#calls, claimant, to, signal, this.#route(claimant, to, { name, input }, signal))
+    try {
+      yield * withinShare(this.#calls, claimant, to, signal, this.#route(claimant, to, { name, input }, signal))
+    } catch (error) { throw this.#named(error, to) }
+  }
+
+  /** Across NAT, an error may be about a voter that the user has never named. */
+  #named (error: unknown, to: NodeId): unknown {
+    return this.#membership !== undefined && this.#crossesNat(to) ? withNodeNames(this.#membership, error) : error
   }
 
   /** If no voter reaches the node either, the direct call has the error that says most. */
@@ -160,6 +174,12 @@ export class PeerCalls {
    * @throws {HivemindError} HIVE_NET_*, HIVE_BUSY
    */
   async tunnel (claimant: Claimant, to: NodeId, ticket: string, signal: AbortSignal): Promise<Duplex> {
+    try {
+      return await this.#routeTunnel(claimant, to, ticket, signal)
+    } catch (error) { throw this.#named(error, to) }
+  }
+
+  async #routeTunnel (claimant: Claimant, to: NodeId, ticket: string, signal: AbortSignal): Promise<Duplex> {
     for (const voter of await this.#forwarders(to, signal)) {
       const check = this.#sendThrough(voter, claimant, to, PATH_CHECK, signal)
       const isReached = await check.next().then(() => true, () => false)

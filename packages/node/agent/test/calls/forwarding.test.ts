@@ -17,11 +17,12 @@ import { NO_HANDLERS } from '../../src/membership/join-preflight.ts'
 import { connectRollCall } from '../../src/membership/roll-call.ts'
 
 const never = new AbortController().signal
+const behindNat = new Set<NodeId>()
 
 async function startNode () {
   const identity = await createIdentity()
   const kernel = { self: identity.id, control: start(), open: new Set<NodeId>(), conditions: new Map() }
-  const calls = new PeerCalls(kernel)
+  const calls = new PeerCalls(kernel, to => behindNat.has(to))
   const net = calls.connect(libp2pNet({ identity, listen: ['127.0.0.1:0'] }))({
     ...NO_HANDLERS, onOpened: peer => { kernel.open.add(peer) }
   })
@@ -99,4 +100,17 @@ t.test('a tunnel reaches the role that has issued its ticket, over one hop', asy
   t.equal(String(await once(tunnel, 'data')), ticket)
   tunnel.destroy()
   t.equal(unwrapTicket(wrapTicket(a.id, wrapTicket(c.id, ticket))), null)
+})
+
+t.test('across NAT, the errors of calls and tunnels have the names of nodes', async t => {
+  const root = { actor: 'root', isAdmin: true }
+  setMember(b, c.id, { name: 'home-office' })
+  a.kernel.control.voters = []
+  await t.rejects(b.calls.ask(c.id, 'role-ask', null, never), { message: new RegExp(c.id) })
+  behindNat.add(c.id)
+  t.teardown(() => behindNat.clear())
+  const named = { code: 'HIVE_NET_NOT_CONNECTED', message: /home-office/ }
+  await t.rejects(b.calls.ask(c.id, 'role-ask', null, never), named)
+  await t.rejects(b.calls.callFor(root, c.id, 'role-ask', null, never).next(), named)
+  await t.rejects(b.calls.tunnel(root, c.id, randomUUID(), never), named)
 })
