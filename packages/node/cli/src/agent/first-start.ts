@@ -52,6 +52,15 @@ export async function waitUntilAnswering (
   })
 }
 
+/** The settings keep the first name of a node, so only its agent knows of a rename. @returns null without an answer */
+export async function presentName (dataDir: string): Promise<string | null> {
+  const client = await dial(socketAddr(dataDir), 2_000).catch(() => null)
+  if (client === null) return null
+  const name = await client.status().then(status => status.name, () => null)
+  client.close()
+  return name
+}
+
 /** Wait until the agent leads its new cluster. */
 export async function waitUntilLeading (
   context: Context,

@@ -2,12 +2,14 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import {
   type AgentSettings, isAgentOf, lastError, removeSettings, runningPid, stopAgents, writeSettings
 } from '@hivemind/command/local-agent'
 import { Progress } from '@hivemind/command/output'
 import t from 'tap'
+import { presentName } from '../../src/agent/first-start.ts'
+import { answering, status } from '../answering.ts'
 import { directory } from '../directory.ts'
 import { ran } from '../running.ts'
 
@@ -139,4 +141,11 @@ t.test('the last error of an agent is read, and invalid files are ignored', asyn
   t.equal(lastError(dir), null)
   writeFileSync(join(dir, 'last-error.json'), JSON.stringify({ code: 'HIVE_X', message: 'why', exit: 78 }))
   t.match(lastError(dir), { code: 'HIVE_X', message: 'why', exit: 78 })
+})
+
+t.test('the present name of a node comes from its agent, whose absence is no error', async t => {
+  const agent = await answering({ status: () => ({ item: status({ name: 'depot' }) }) })
+  t.teardown(agent.close)
+  t.equal(await presentName(dirname(agent.addr.replace('unix://', ''))), 'depot')
+  t.equal(await presentName(directory(t)), null)
 })

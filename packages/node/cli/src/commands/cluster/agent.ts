@@ -13,7 +13,7 @@ import {type AgentSettings,
 import { fields, type Style, showReply, yesOption } from '@hivemind/command/output'
 import { renameDurably } from '@hivemind/system'
 import { addressOptions, addressSettings, checkedAddresses, checkFree } from '../../agent/address-options.ts'
-import { waitUntilAnswering } from '../../agent/first-start.ts'
+import { presentName, waitUntilAnswering } from '../../agent/first-start.ts'
 import { requireLinux } from '../../agent/linux.ts'
 import { runAgent, startAgent } from '../../agent/start.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
@@ -71,7 +71,7 @@ export const agentStart = defineCommand({
   },
   async run ({ options: { wait, listen, advertise, peer } }, context) {
     const { dataDir } = context.location
-    const { name } = readSettings(dataDir)
+    const { name: firstName } = readSettings(dataDir)
     const running = runningPid(dataDir)
     if (running === null) assertNotRemoved(dataDir)
     if (listen !== undefined || advertise !== undefined)
@@ -80,8 +80,9 @@ export const agentStart = defineCommand({
     const archive =
       peer === undefined || running !== null ? null : rejoinIfStale(dataDir, checkedAddresses(peer, '--peer'))
     if (archive !== null)
-      context.progress.hint(`${name} has the log of an earlier epoch: it moves it to ${archive}, and joins again`)
+      context.progress.hint(`${firstName} has the log of an earlier epoch: it moves it to ${archive}, and joins again`)
     const pid = running ?? (await startAndWait(context, dataDir, wait))
+    const name = await presentName(dataDir) ?? firstName
     const told = peer === undefined || running === null
       ? ''
       : `\nyou vouched for ${checkedAddresses(peer, '--peer').join(', ')}: if ${name} has no leader, it asks there now`
