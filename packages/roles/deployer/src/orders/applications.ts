@@ -18,6 +18,7 @@ import { scaleNotes } from '../releases/notes.ts'
 import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from '../releases/protection.ts'
 import { scopedScaleRefusals } from '../releases/scope/admission.ts'
 import { SharedNetworks } from '../releases/shared-networks.ts'
+import { scaleDiskRefusals } from '../releases/space/fit.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import {
   type Application, findApplication, findService, type ServiceVersion, scaleMaxOf, servicesOf
@@ -183,7 +184,8 @@ export async function scale (
     ...dataFindings(name, grown, snapshot, now).refusals,
     ...copiesInTheWay(growing.filter(one => one.replicas === 0), snapshot.runsOf(name))
       .map(run => `${describeCopy(run)}, and this would start a service on its volume`),
-    ...scaleTunnelRefusals(name, present, wanted, snapshot)
+    ...scaleTunnelRefusals(name, present, wanted, snapshot),
+    ...scaleDiskRefusals(application, present, wanted, snapshot)
   ]
   const { serving } = application.app
   const after = present.map(one => ({ ...one, replicas: wanted.get(one.name) ?? one.replicas }))

@@ -95,3 +95,13 @@ t.test('a full node refuses neither an unchanged file nor a rollback', async t =
   t.has(await deployer.apply({ web: web({ content: 'v2' }) }), { changed: false })
   t.has(await deployer.order('rollback'), { changed: true })
 })
+
+t.test('app scale may use the floor, refuses more, and shrinks on a full node', async t => {
+  const deployer = cluster([HALF])
+  await deployer.deploy({ web: web({ container: { diskMiB: 2 * GIB } }) })
+  const scale = async (count: number) => await deployer.order('scale', { replicas: { web: count } })
+  await t.rejects(scale(7), /needs 12.0 GiB of disk for web, but a has 10.0 GiB free\./)
+  t.has(await scale(6), { changed: true })
+  offer(deployer, [{ freeGiB: 0 }])
+  t.has(await scale(2), { changed: true })
+})

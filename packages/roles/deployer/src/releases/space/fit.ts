@@ -1,5 +1,5 @@
 /**
- * Tells how much disk a release takes, and refuses one that certainly does not fit. Pure.
+ * Tells how much disk a release takes, and refuses a release or an `app scale` that certainly does not fit. Pure.
  *
  * A new application must leave the floor of each node free. Later releases may use the floor, so that a fix can be
  * deployed on a full node. A rollback or a restore is never refused here.
@@ -34,6 +34,22 @@ export function diskRefusals (order: Order, draft: Draft, { view, caller }: Aski
     ? { keepsFloor: true, promised: promisedDemands(snapshot), freedMiB: 0 }
     : { keepsFloor: false, promised: [], freedMiB: supersededMiB(application, snapshot) }
   return shortages(draftDemands(order, draft, caller.scope, snapshot), rules, snapshot).slice(0, 1)
+}
+
+/** @param counts - the new numbers of replicas. The disks of a service that shrinks may be freed for the others. */
+export function scaleDiskRefusals (
+  application: Application, services: readonly ScaledService[], counts: ReadonlyMap<string, number>, snapshot: Snapshot
+): readonly string[] {
+  const { name: app } = application.row
+  const scaled = services.map(one => {
+    const replicas = counts.get(one.name) ?? one.replicas
+    return { ...one, replicas, added: countOf({ ...one, replicas: replicas - one.replicas }, snapshot) }
+  })
+  const freed = scaled.filter(({ added }) => added < 0).flatMap(({ name, added }) => snapshot.replicasOf(app)
+    .filter(({ service }) => service === name).map(({ row }) => sizeMiBOf(row, snapshot))
+    .sort((one, other) => other - one).slice(0, -added))
+  const demands = demandsOf(app, scaled.filter(({ added }) => added > 0), application, snapshot)
+  return shortages(demands, { keepsFloor: false, promised: [], freedMiB: sum(freed) }, snapshot).slice(0, 1)
 }
 
 function draftDemands (order: Order, draft: Draft, scope: Caller['scope'], snapshot: Snapshot): readonly Demand[] {
@@ -71,7 +87,7 @@ const supersededMiB = ({ app, row }: Application, snapshot: Snapshot): number =>
 
 interface Rules { readonly keepsFloor: boolean, readonly promised: readonly Demand[], readonly freedMiB: number }
 
-const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
+export const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
 
 /** Each piece must fit on one of its nodes, and each set of nodes must hold all the pieces that are confined to it. */
 function shortages (demands: readonly Demand[], rules: Rules, snapshot: Snapshot): readonly string[] {
