@@ -2,11 +2,15 @@
  * The checks of `app restore --as --replace`, which refreshes a copy with the data of its source. A file may have been
  * applied to that copy, so it need not be isolated or admin-only any more. Pure.
  */
-import { audienceOf, type Exposure, matchText, type Plan, partIn, ROUTE, routeEntryOf } from '@hivemind/contracts'
+import {
+  audienceOf, type Exposure, GUEST_KINDS, matchText, type Plan, partIn, ROUTE, routeEntryOf, volumeResourceName
+} from '@hivemind/contracts'
 import { notFound, type TokenScope } from '@hivemind/role'
 import { listed } from '../lists.ts'
 import { withRoutesIn } from '../releases/consequences/access.ts'
 import { quotaRefusals } from '../releases/scope/quota.ts'
+import { fileMiBOf } from '../releases/space/demands.ts'
+import { sizeText } from '../releases/space/fit.ts'
 import { type Application, findApplication, type ServiceVersion } from '../state/applications.ts'
 import { sourcesOf } from '../state/data-sources.ts'
 import type { Inventory } from '../state/inventory.ts'
@@ -14,6 +18,7 @@ import { ingressesOf, volumeName } from '../state/names.ts'
 import { isAdminOnly } from '../state/ownership.ts'
 import { isRestricted } from '../state/rights.ts'
 import { listOf, type Snapshot } from '../state/snapshot.ts'
+import { REFUSALS_MAX } from './order.ts'
 import type { Selection } from './restore-volumes.ts'
 
 /** It compares IDs, because another application may have got the name of the source. */
@@ -49,25 +54,39 @@ export function withRefreshChecks (plan: Plan, refresh: Refresh): Plan {
   const leak = `the data of ${source} is admin-only, but operators could read it in ${plan.app}. Apply a file to ` +
     `${plan.app} that needs an admin too, or make a new copy`
   const doubt = `${plan.app} is admin-only, but operators could write the data of ${source}`
+  const kept = keptDiskTexts(plan.app, refresh)
   return {
     ...plan,
     needsAdmin: [...plan.needsAdmin, ...isSourceClosed ? [`its source ${source} is admin-only`] : []],
     refusals: [...plan.refusals, ...isDataClosed && !isCopyClosed ? [leak] : [], ...sizeRefusals(plan.app, refresh)],
     warnings: [
       ...reachWarnings(plan, refresh), ...isCopyClosed && !isDataClosed ? [doubt] : [], ...plan.warnings ?? [],
-      ...keptDiskWarnings(plan.app, refresh)
+      ...kept.warnings
     ],
-    notes: [...plan.notes, `${plan.app} keeps its release and its variables, and its migrations do not run again`]
+    notes: [
+      ...plan.notes, `${plan.app} keeps its release and its variables, and its migrations do not run again`,
+      ...kept.notes
+    ]
   }
 }
 
-/** The disks that a restore replaces never expire, so a nightly refresh would fill its node. */
-function keptDiskWarnings (app: string, { selection, snapshot, now }: Refresh): string[] {
-  const { length } = sourcesOf(app, selection.volumes.map(({ shown }) => shown), snapshot, now).flatMap(one => one.kept)
-  return length === 0 ? [] : [
-    `each refresh keeps the disks that it replaces, and ${app} has ${length} already. To free their space, list ` +
-    'them with hivemind volume disks, and run: hivemind volume discard ID'
-  ]
+/**
+ * The disks that a restore replaces never expire, so a nightly refresh would fill its node. Nodes do not report the
+ * size of a kept disk, so that of the present volume stands in for it.
+ */
+function keptDiskTexts (app: string, { selection, snapshot, now }: Refresh): Record<'notes' | 'warnings', string[]> {
+  const volumes = sourcesOf(app, selection.volumes.map(({ shown }) => shown), snapshot, now).map(({ name, kept }) => {
+    const row = snapshot.find(GUEST_KINDS.guest, volumeResourceName(name))
+    return { name, ids: kept.map(({ id }) => id), mib: row === undefined ? 0 : fileMiBOf(row, snapshot) }
+  })
+  return {
+    notes: listed('the present data stays for --undo, and takes its space until you run hivemind volume discard',
+      volumes.filter(({ mib }) => mib > 0).map(({ name, mib }) => `${name} (${sizeText(mib)})`)),
+    warnings: volumes.flatMap(({ name, ids, mib }) => listed(
+      `${name} has ${ids.length} kept ${ids.length === 1 ? 'disk' : 'disks'} already` +
+      `${mib > 0 ? `, with about ${sizeText(ids.length * mib)}` : ''}. To delete that earlier data, run ` +
+      'hivemind volume discard ID for each of these', ids)).slice(0, REFUSALS_MAX)
+  }
 }
 
 /** A new volume is at least as large as that of the source, whatever the file of the copy says. */

@@ -124,15 +124,16 @@ t.test('after apply --empty, the advice for an earlier backup leads back to the 
   t.same((await deployer.order('restore', { volumes: ['shop_data'], at: 'last' }, DRY)).refusals, [])
 })
 
-t.test('a refresh counts the disks that earlier ones have left', async t => {
+t.test('a refresh tells the size of what it keeps, and how to free what earlier ones have left', async t => {
   const deployer = await copied()
   const warnings = async () => String((await deployer.order('restore', REFRESH, DRY)).warnings)
   t.notMatch(await warnings(), /volume discard/)
+  t.match((await deployer.order('restore', REFRESH, DRY)).notes.join(), /volume discard: staging_data \(2.0 GiB\)/)
   const kept = (id: string, app: string) => ({ kept: { id, name: `volume.${app}_data`, deleteAt: 0 } })
   const facts = { v1: kept('V1', 'staging'), v2: kept('V2', 'staging'), v3: kept('V3', 'shop') }
   deployer.role.apply({
     members: [{ id: 'a', name: 'a', addresses: [], reachable: true }],
     feeds: [{ topic: GUEST_TOPICS.guests, origin: 'a', boot: 1, seq: 1, at: 0, facts }]
   })
-  t.match(await warnings(), /staging has 2 already.*hivemind volume discard ID/)
+  t.match(await warnings(), /staging_data has 2 kept disks .* about 4.0 GiB.*hivemind volume discard ID.*: V1, V2$/)
 })
