@@ -233,9 +233,10 @@ export interface RestorePlan extends Plan {
 
 /**
  * `replaced`: another release was ordered before it served. `retired`: it has served. `shadowed`: it has ended with the
- * verdict of its shadow.
+ * verdict of its shadow. `stopped`: its rollout waits for `app start`.
  */
-export type ReleaseState = 'shadow' | 'shadowed' | 'rolling' | 'canary' | 'serving' | 'retired' | 'failed' | 'replaced'
+export type ReleaseState =
+  'stopped' | 'shadow' | 'shadowed' | 'rolling' | 'canary' | 'serving' | 'retired' | 'failed' | 'replaced'
 
 /** A row of `app-history`. */
 export interface ReleaseStatus {

@@ -192,7 +192,7 @@ export async function orderRelease (
       ...preview === undefined ? [] : previewNotes(head.app, preview, view), ...added.notes, ...routes.notes,
       ...scheduleNotes(request, draft, application, view), ...takeover.notes,
       ...networks.notes(services), ...safeguards === undefined ? [] : volumes.notes(services, safeguards),
-      ...notesOf(draft, application, new Snapshot(view), canaryPercent !== undefined), ...stored.notes
+      ...notesOf(draft, application, new Snapshot(view), canaryPercent !== undefined, head.origin), ...stored.notes
     ]
   }, context, async () => {
     if (draft.changed || application === undefined) return await writeRelease(writes, stored, application, context)

@@ -4,6 +4,7 @@ import {
   exposuresOf, GUEST_TOPICS, publishersOf, ROUTES, type ServiceSpec, type ShadowOrder, UNKNOWN_IMAGE
 } from '@hivemind/contracts'
 import { isLegacySpec } from '../compat.ts'
+import type { Release } from '../kinds.ts'
 import { listed } from '../lists.ts'
 import { stopsForVolumes } from '../rollout/services/volumes.ts'
 import {
@@ -20,10 +21,15 @@ import { unmountedPaths } from './image-volumes.ts'
 const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolean>> = {
   'these images are compared only when apply has built or pulled them': ({ spec }) =>
     spec.image === UNKNOWN_IMAGE || spec.filesImage === UNKNOWN_IMAGE,
-  'these are global, so their number of replicas is for each node': ({ spec }) => spec.runtime?.global === true,
-  'these keep the replicas of "app scale" until the file has another number': ({ change, replicas }) =>
-    change.replicas !== replicas
+  'these are global, so their number of replicas is for each node': ({ spec }) => spec.runtime?.global === true
 }
+
+/** Only somebody who applies a file or rolls back expects other numbers of replicas. */
+const keptScaleNotes = (services: readonly DraftedService[], origin: Release['origin']): string[] =>
+  origin !== 'apply' && origin !== 'rollback'
+    ? []
+    : listed('these keep the replicas of "app scale" until the file has another number',
+      services.filter(({ change, replicas }) => change.replicas !== replicas).map(({ name }) => name))
 
 /** The advice comes when a service gets its first such volume, and not with each update. */
 function stopNotes (services: readonly DraftedService[], serving: readonly ServiceVersion[]): string[] {
@@ -83,7 +89,8 @@ function givenUpNotes (services: readonly DraftedService[], serving: readonly Se
 }
 
 export function notesOf (
-  { services, changed }: Draft, application: Application | undefined, snapshot: Snapshot, isCanary: boolean
+  { services, changed }: Draft, application: Application | undefined, snapshot: Snapshot, isCanary: boolean,
+  origin: Release['origin']
 ): string[] {
   const { app } = application ?? {}
   const { members } = snapshot.view
@@ -98,6 +105,7 @@ export function notesOf (
     ...isReplacing ? [`it replaces release ${app.wanted}, whose rollout has not ended`] : [],
     ...changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release serves yet, so this is no canary'] : [],
     ...Object.entries(SERVICE_NOTES).flatMap(([text, has]) => listed(text, services.filter(has).map(one => one.name))),
+    ...keptScaleNotes(services, origin),
     ...givenUpNotes(services, serving),
     ...stopNotes(services, serving),
     ...addressNotes(services),

@@ -3,6 +3,7 @@ import type { ReleaseState, ReleaseStatus } from '@hivemind/contracts'
 import { type App, isShadowPhase, type PastRelease, type Release } from '../kinds.ts'
 import { type Application, type NamedSpec, ownValue, servicesOf } from './applications.ts'
 import type { Snapshot } from './snapshot.ts'
+import { awaitsFirstStart } from './stops.ts'
 
 /** This includes the wanted release. */
 export const RELEASES_KEPT = 10
@@ -69,7 +70,7 @@ export function historyOf (application: Application): ReleaseStatus[] {
   return newestFirst(application).map((release, index, all) => {
     const { number, origin, restores, author, commit = '', message = '' } = release
     const before = all.slice(index + 1).find(one => ['serving', 'retired'].includes(releaseState(app, one.number)))
-    const state = releaseState(app, number)
+    const state = number === app.wanted && awaitsFirstStart(app) ? 'stopped' : releaseState(app, number)
     const { failure, shadow } = app.rollout?.release === number ? app.rollout : {}
     const past = app.past.find(one => one.release === number)
     return {

@@ -342,3 +342,11 @@ t.test("an operator's refused change of a variable does not depend on the length
   }
   t.strictSame(await refusalsWith('x', 'x'.repeat(40_000)), await refusalsWith('x'.repeat(40_000), 'x'))
 })
+
+t.test('a changed variable brings no note about app scale, as an applied file does', async t => {
+  const shop = start()
+  await shop.ship(FILE, { KEY: 'one' })
+  await shop.order('scale', { replicas: { web: 2 } })
+  t.notMatch(shop.pass(await shop.set({ KEY: 'two' })).notes.join(), /app scale/)
+  t.match((await shop.ship(FILE)).notes.join(), /app scale/)
+})
