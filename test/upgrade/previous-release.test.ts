@@ -6,7 +6,7 @@
  * Roles: all.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { get } from '../support/clients.ts'
 import { until } from '../support/fleet.ts'
 import type { Release } from './installations.ts'
@@ -57,7 +57,25 @@ t.test('a cluster of 0.1.4 serves its clients, and has migrated a volume', async
   await addClient('the replica on a shared disk', async () => await request('wiki.test'), new RegExp(`^${firstPage}$`))
 }))
 
-addUpgradeSteps('0.1.4')
+const OTHER = cluster.path('wiki/other.yaml')
+
+/** These are refused whichever release the deployer has. */
+async function refuseNewOrders (t: Test): Promise<void> {
+  writeFileSync(OTHER, `name: other\nservices:\n  web: { ${BOX}, command: [/bin/busybox, httpd, -f], ` +
+    'x-hivemind: { route: wiki.test, port: 80 } }\n')
+  const applies = ['--no-start', '--take-from wiki'].map(option => `apply -f ${OTHER} ${option}`)
+  for (const line of ['hive:app stop wiki', ...applies])
+    await t.rejects(type('new', `${line} --yes`), /release 0\.1\.4 .*hivemind upgrade finish/s, line)
+}
+
+step('nodes of 0.1.4 refuse the new commands, which name the release that they need', async t => {
+  await refuseNewOrders(t)
+  await t.rejects(type('new', 'hive:app start wiki'), /0\.1\.4 knows no app start/)
+  await t.rejects(type('new', 'hive:app restore wiki --as notes --replace --yes'), /0\.1\.4 knows no --replace/)
+  await t.rejects(type('new', `hive:app cp wiki --archive ${OTHER} store:/pages`), /--archive needs release 0\.1\.5/)
+})
+
+addUpgradeSteps('0.1.4', refuseNewOrders)
 
 step('the unchanged file keeps its replica on the shared disk', async t => {
   t.hasStrict(await apply('new', 2), { changed: false, release: 2 })

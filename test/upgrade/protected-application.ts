@@ -70,10 +70,11 @@ export async function start (t: Test, old: OldRelease, storeMore?: () => Promise
 }
 
 /** The steps up to `upgrade finish`, during which the clients go on. */
-export function addUpgradeSteps (from: Version): void {
+export function addUpgradeSteps (from: Version, whileMixed?: (t: Test) => Promise<void>): void {
   step('nodes of both releases work together', async t => {
     await upgrade.upgradeTwoNodes(t, from)
     for (const release of ['old', 'new'] as const) t.hasStrict(await apply(release, 'one'), { changed: false }, release)
+    await whileMixed?.(t)
   })
 
   step('the other nodes are upgraded, and all data is complete', upgrade.upgradeOtherNodes)

@@ -1,4 +1,4 @@
-/** What the commands about applications do for a cluster whose upgrade from release 0.1.2 or 0.1.3 is not finished. */
+/** What the commands about applications do for a cluster whose upgrade from an earlier release is not finished. */
 import { type Client, lacksTunnels } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Context, errorOf, usageError } from '@hivemind/command'
@@ -44,11 +44,31 @@ function withoutRuntime ({ spec: { runtime, ...spec }, ...service }: ProjectServ
 }
 
 /** The fields that release 0.1.4 declines, and how users spell them. */
-const NEW_KEYS =
-  { auth: 'auth', redirect: 'redirect', compress: 'compress', takeFrom: '--take-from', noStart: '--no-start' }
+const NEW_KEYS = {
+  auth: 'auth', redirect: 'redirect', compress: 'compress', takeFrom: '--take-from', noStart: '--no-start',
+  replace: '--replace'
+}
+const NEW_ASKS = { 'app-stop': 'app stop', 'app-start': 'app start', 'app-copy': 'app cp without a running replica' }
 
 export const declinesKey = (error: unknown, key: string): boolean =>
   error instanceof HivemindError && new RegExp(`Unrecognized key.*"${key}"`).test(error.message)
+
+const lacksAsk = (error: unknown, ask: string): boolean =>
+  error instanceof HivemindError && error.message.includes(`has no request "${ask}"`)
+
+function refuseIfUnknown (error: unknown): void {
+  const [, unknown] = Object.entries(NEW_KEYS).find(([key]) => declinesKey(error, key)) ??
+    Object.entries(NEW_ASKS).find(([ask]) => lacksAsk(error, ask)) ?? []
+  if (unknown === undefined) return
+  const message = `release 0.1.4 knows no ${unknown}; upgrade all nodes, and run: hivemind upgrade finish`
+  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
+}
+
+/** @throws the error of an ask, or HIVE_CLI_REFUSED if the cause is that the deployer is still of release 0.1.4 */
+export function explainOldDeployer (error: unknown): never {
+  refuseIfUnknown(error)
+  throw error
+}
 
 /**
  * Ask `app-apply`. A deployer of release 0.1.3 declines `safeguards` and `commit`, and is asked without them. Its
@@ -61,11 +81,7 @@ export async function askToApply (context: Context, request: ApplyRequest, optio
   try {
     return await askDeployer(context, 'app-apply', request, options)
   } catch (error) {
-    const [, unknown] = Object.entries(NEW_KEYS).find(([key]) => declinesKey(error, key)) ?? []
-    if (unknown !== undefined) {
-      const message = `release 0.1.4 knows no ${unknown}; upgrade all nodes, and run: hivemind upgrade finish`
-      throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
-    }
+    refuseIfUnknown(error)
     const { project, ...others } = request
     if (project !== undefined && declinesKey(error, 'project')) return await askToApply(context, others, options)
     if (!declinesKey(error, 'safeguards')) throw error

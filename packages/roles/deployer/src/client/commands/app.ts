@@ -12,6 +12,7 @@ import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOpti
 import { withRetries } from '@hivemind/command/roles'
 import { type AppStatus, DEPLOYER, type Plan } from '@hivemind/contracts'
 import { announceOrder } from '../cluster/announcements.ts'
+import { explainOldDeployer } from '../cluster/compat.ts'
 import { askDeployer, fetchStatus } from '../cluster/requests.ts'
 import { type FollowOptions, followOptions, followRollout, showPlan } from '../rollout/progress.ts'
 
@@ -56,7 +57,7 @@ export const appStop = defineCommand({
   examples: ['hivemind app stop shop', 'hivemind app stop shop worker'],
   operands: [NAME, { name: 'SERVICE', about: 'Services to stop; by default all.', optional: true, many: true }],
   run: async ({ operands: [name, ...services], options }, context) =>
-    await order(context, 'app-stop', { name, services }, options)
+    await order(context, 'app-stop', { name, services }, options).catch(explainOldDeployer)
 })
 
 export const appStart = defineCommand({
@@ -65,9 +66,12 @@ export const appStart = defineCommand({
   details: 'After "apply --no-start" of a new application, this rolls out its first release, with its jobs.',
   examples: ['hivemind app start shop', 'hivemind app start shop db'],
   operands: [NAME, { name: 'SERVICE', about: 'Services to start; by default all.', optional: true, many: true }],
-  options: { ...options, force: { kind: 'flag', about: 'Start although a copy into a volume is incomplete.' } },
+  options: {
+    ...options,
+    force: { kind: 'flag', about: 'Start although a copy into a volume is incomplete, or has no snapshot yet.' }
+  },
   run: async ({ operands: [name, ...services], options }, context) =>
-    await order(context, 'app-start', { name, services, force: options.force }, options)
+    await order(context, 'app-start', { name, services, force: options.force }, options).catch(explainOldDeployer)
 })
 
 export const appRestart = defineCommand({

@@ -10,7 +10,7 @@ import { openTunnel } from '@hivemind/command/roles'
 import { DEPLOYER, execOptions, idsOfUser, labelOf, type OrderedRun } from '@hivemind/contracts'
 import { type Copied, localTree, nameOfCopy, receiveFiles, sendFiles } from '@hivemind/system/copy'
 import type { Tunnel } from '@hivemind/system/tunnel'
-import { declinesKey, lacksTunnelAsk } from '../cluster/compat.ts'
+import { declinesKey, explainOldDeployer, lacksTunnelAsk } from '../cluster/compat.ts'
 import { askDeployer, fetchStatus } from '../cluster/requests.ts'
 import { filesAt, identifySource, sourceWarnings } from '../copy-source.ts'
 import { awaitRunEnd, inContainer } from './run.ts'
@@ -106,7 +106,7 @@ async function atService<Result> (
   const target = direction === 'in'
     ? { path: destination, arrivesAs: nameOfCopy(source), ...identifySource(source, followsLink) }
     : { path: source }
-  const run = await askDeployer<OrderedRun>(context, 'app-copy', { name, service, ...target })
+  const run = await askDeployer<OrderedRun>(context, 'app-copy', { name, service, ...target }).catch(explainOldDeployer)
   try {
     return await inContainer(context, name, run, async guest => await use({ ...run, ...guest }))
   } finally { if (!context.io.stop.aborted) await awaitRunEnd(context, name, run) }

@@ -18,6 +18,7 @@ import {
   type Salvaged, salvageLines, stallWatch
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
+import { explainOldDeployer } from '../cluster/compat.ts'
 import { chosenBackup } from '../cluster/release-backup.ts'
 import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
 import { applicationNameOf } from '../names.ts'
@@ -90,7 +91,7 @@ export const appRestore = defineCommand({
     const { output } = context
     if ((options.path ?? options.to) !== undefined) return await restoreFiles(context, name, options, at)
     const planned = await withRetries(context, 'No restore was ordered.', async () =>
-      await askDeployer<RestorePlan>(context, ASK, { ...request, at }, { dryRun: true }))
+      await askDeployer<RestorePlan>(context, ASK, { ...request, at }, { dryRun: true }).catch(explainOldDeployer))
     if (options['dry-run']) {
       output.show({ kind: 'ApplicationRestorePlan', item: planned, text: style => restorePlanText(planned, style) })
       return planned.refusals.length === 0 ? EXIT.ok : EXIT.conflict
@@ -98,7 +99,9 @@ export const appRestore = defineCommand({
     throwIfRefused(planned)
     context.progress.clear()
     if (output.form === 'table' && !cancel) output.write(`${restorePlanText(planned, output.style)}\n`)
-    const effect = `replace the data of ${planned.app}${replace ? ` with that of ${name}` : ''}`
+    const volumes = planned.restore.volumes.map(one => printable(one.name))
+    const effect = `replace the data of ${planned.app} (${volumes.length === 1 ? 'volume' : 'volumes'} ` +
+      `${volumes.join(', ')})${replace ? ` with that of ${name}` : ''}`
     if (!isNewCopy && !cancel) await confirm(context, yes, planned.app, effect)
     // The order names the backup that was shown, since a newer one may have been recorded while the user was reading.
     const order = { ...request, record: planned.restore.record }
