@@ -78,7 +78,7 @@ t.test('a refresh names routes and egress, asks, changes only the copy, and can 
   await rows('blog', 'third')
   t.match(await cluster.run(REFRESH.split(' ')), {
     stdout: /open routes: staging.test\/\nwarning: these services have egress.*: web\n/,
-    stderr: /replace the data of staging with that of blog/
+    stderr: /replace the data of staging \(volume data\) with that of blog/
   })
   t.same(await rows('staging'), ['first', 'trial'])
   t.match(await type(`${REFRESH} --yes`), 'to go back: hivemind app restore staging --undo')
@@ -113,4 +113,29 @@ t.test('app logs shows what a failing health check has printed', async t => {
   t.equal(await type('app logs staging --health'), '')
   await rows('staging', 'poison')
   t.match(await until('a failure', async () => await type('app logs staging --health') || undefined), /\| poison$/m)
+})
+
+t.test('what a service got ahead of the first rollout is in the snapshot before that release', async t => {
+  const service = 'build: image, storage_opt: { size: 64M }, stop_signal: SIGKILL, volumes: ["data:/data"]'
+  writeFileSync(file, `services:
+  db: { ${service}, command: [busybox, sleep, "3600"] }
+  migrate: { ${service}, command: [sh, -c, "echo migrated > /data/rows"], depends_on: [db] }
+  worker: { ${service}, command: [busybox, sleep, "3600"],
+    depends_on: { migrate: { condition: service_completed_successfully } } }
+volumes:
+  data: { x-hivemind: { backup: daily, size: 64M } }
+`)
+  const read = async (): Promise<string> =>
+    expectOk(await fleet.run('a', 'app exec moved db -- busybox cat /data/rows'.split(' '))).stdout
+  const dump = join(fleet.directory, 'rows')
+  writeFileSync(dump, 'dump\n')
+  expectOk(await cluster.apply(file, ['-p', 'moved', '--yes', '--no-start']))
+  await type(`app cp moved ${dump} db:/data/copied`)
+  await t.rejects(type('app start moved db'), /moved_data before the snapshot of release 1/)
+  await type('app start moved db --force --wait 2m')
+  await type(`app cp moved ${dump} db:/data/rows`)
+  await type('app start moved --wait 2m')
+  t.equal(await read(), 'migrated\n')
+  await type('app restore moved --before-release 1 --yes --wait 2m')
+  t.equal(await read(), 'dump\n')
 })

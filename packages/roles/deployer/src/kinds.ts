@@ -91,6 +91,8 @@ export const APP = defineKind('hivemind-app', {
   stopped: z.array(z.string()).optional()
     .describe('The services that wait for `app start`. While it is set and no release serves, no rollout begins.'),
   starting: z.array(z.string()).optional().describe('The services that `app start` has not brought up yet.'),
+  startedEarly: z.array(z.string()).optional()
+    .describe('The services of the wanted release that `app start` has started before the first rollout.'),
   past: z.array(pastRelease).describe('The earlier releases that are kept, and what became of them; the newest first.'),
   preview: z.object({ seconds: z.int(), expiresAt: z.int().min(0).max(8e15) }).optional()
     .describe('For a preview: how long it lives after an apply, and when it is removed, in milliseconds since 1970.'),

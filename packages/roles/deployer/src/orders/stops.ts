@@ -1,17 +1,19 @@
 /** The orders `stop` and `start`. They make no release. `../rollout/stops.ts` carries them out. */
-import { isOpenRun, type Plan, type ServiceChange, stoppedReplica } from '@hivemind/contracts'
-import { stopRefusals } from '../compat.ts'
+import { GUEST_KINDS, isOpenRun, type Plan, type ServiceChange, stoppedReplica } from '@hivemind/contracts'
+import { snapshotsProblem, stopRefusals } from '../compat.ts'
 import type { App } from '../kinds.ts'
-import { listed } from '../lists.ts'
+import { listed, someOf } from '../lists.ts'
 import { clashesOf } from '../releases/clashes.ts'
 import { stopInterruptions } from '../releases/consequences/interruptions.ts'
 import { lostFiles } from '../releases/consequences/lost-files.ts'
 import { dataFindings } from '../releases/lost-data.ts'
+import { allowsSnapshot } from '../rollout/services/snapshot-need.ts'
 import {
   type Application, findApplication, findService, inStartOrder, type ServiceVersion, servicesOf, withDependencies
 } from '../state/applications.ts'
 import { currentRelease, isUnderway } from '../state/history.ts'
 import { inventoryOf } from '../state/inventory.ts'
+import { volumeName, volumeResource } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import {
   awaitsFirstStart, copiesInTheWay, describeCopy, isReleaseJob, isStopped, stoppableNames
@@ -90,6 +92,7 @@ export async function start (
   const stopped = stoppableNames(all).filter(service => isStopped(app, service) && !needed.has(service))
   const isFirst = awaitsFirstStart(app)
   const beginsRollout = isFirst && stopped.length === 0
+  const isEarly = isFirst && !beginsRollout
   const started =
     all.filter(one => isReleaseJob(one) ? beginsRollout : needed.has(one.name) && isStopped(app, one.name))
   const names = started.map(one => one.name)
@@ -100,7 +103,8 @@ export async function start (
     ...plan.refusals, ...lost.refusals,
     // It has had no routes so far, so others could take its hosts and ports.
     ...beginsRollout ? clashesOf(context.view, name, all) : [],
-    ...isFirst && !beginsRollout ? earlyStartRefusals(name, all.filter(one => needed.has(one.name))) : [],
+    ...isEarly ? earlyStartRefusals(name, all.filter(one => needed.has(one.name))) : [],
+    ...isEarly && !request.force ? unsavedDataRefusals(application, started, snapshot) : [],
     ...request.force ? [] : copies.map(run => `${describeCopy(run)}: ` +
       `${isOpenRun(run) ? 'wait for it' : 'repeat it from the same source'}, or add --force to start anyway`)
   ]
@@ -111,6 +115,7 @@ export async function start (
   return await commitOrder({ ...plan, services, refusals, warnings }, context, async () => {
     await changeApp(application, app => ({
       ...revised(app, stopped, beginsRollout ? [] : [...app.starting ?? [], ...names]),
+      ...isEarly && { startedEarly: [...new Set([...app.startedEarly ?? [], ...names])] },
       ...resumed.length > 0 && { scheduledSince: { ...app.scheduledSince, ...Object.fromEntries(resumed) } }
     }), context)
     for (const { row, copy } of copies) {
@@ -124,3 +129,20 @@ export async function start (
 const earlyStartRefusals = (app: string, services: readonly ServiceVersion[]): string[] =>
   services.filter(({ spec }) => spec.job || spec.routes.length > 0).map(({ name, spec }) =>
     `${name} ${spec.job ? 'is a job' : 'has a route'}, so it first starts with all others: hivemind app start ${app}`)
+
+/** The snapshot comes only with the rollout, and a newer database upgrades the files that it finds at once. */
+function unsavedDataRefusals (
+  { row: { name }, app }: Application, started: readonly ServiceVersion[], snapshot: Snapshot
+): string[] {
+  const filled = started.filter(one => app.startedEarly?.includes(one.name) !== true)
+    .flatMap(({ spec }) => spec.volumes).filter(({ external, readOnly }) => !external && !readOnly)
+    .flatMap(volume => {
+      const row = snapshot.find(GUEST_KINDS.guest, volumeResource(name, volume))
+      return row !== undefined && allowsSnapshot(row, snapshot) ? volumeName(name, volume.name) : []
+    })
+  return filled.length === 0 || snapshotsProblem(snapshot.view) !== null ? [] : [
+    `this could change the data in ${someOf([...new Set(filled)])} before the snapshot of release ${app.wanted}. ` +
+    'Add --force if you have another copy of it, or start all services, which takes the snapshot first: ' +
+    `hivemind app start ${name}`
+  ]
+}

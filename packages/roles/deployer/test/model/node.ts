@@ -110,6 +110,7 @@ export class ModelNode {
   isFull = false
   /** What it has published last. */
   facts: Readonly<Record<string, unknown>> = {}
+  #backedUp: readonly ResourceRow[] = []
   readonly #events: NodeEvents
 
   constructor (name: string, events: NodeEvents) {
@@ -158,6 +159,7 @@ export class ModelNode {
 
   follow (log: ModelLog, now: number): void {
     this.#copyVolumes(log, now)
+    this.#backedUp = log.ofKind('vm').filter(row => row.parent === this.name && row.definition['backup'] !== undefined)
     for (const row of log.ofKind('vm')) {
       const isNew = row.parent === this.name && row.definition['replica'] !== undefined && !this.containers.has(row.id)
       if (isNew) this.containers.set(row.id, new Container(row, now))
@@ -186,11 +188,9 @@ export class ModelNode {
   }
 
   report (now: number): void {
-    this.facts = Object.fromEntries(
-      [...this.copies, ...[...this.containers].map(([id, one]) => [id, one.fact(now)] as const)].map(([id, fact]) => [
-        id.toLowerCase(),
-        fact
-      ])
-    )
+    const containers = [...this.containers].map(([id, one]) => [id, one.fact(now)] as const)
+    const volumes = this.#backedUp.map(({ id }) => [id, { isProtected: true }] as const)
+    this.facts =
+      Object.fromEntries([...volumes, ...this.copies, ...containers].map(([id, fact]) => [id.toLowerCase(), fact]))
   }
 }

@@ -5,7 +5,7 @@ import { nextNumber } from '../../src/releases/checks.ts'
 import { findBackupBefore } from '../../src/rollout/snapshots/status.ts'
 import { inventoryOf } from '../../src/state/inventory.ts'
 import { Snapshot } from '../../src/state/snapshot.ts'
-import type { Model } from '../model/model.ts'
+import { Model } from '../model/model.ts'
 import { backedUp, dropSnapshot, rollOut, shop, startsOf, uploads, version } from '../model/shop.ts'
 
 const statesOf = ({ snapshots }: Model): string[] => snapshots.all.map(({ release, state, reason, isPinned }) =>
@@ -126,4 +126,21 @@ t.test('a new image for a stopped service waits for its snapshot too', async t =
   model.snapshots.hanging.clear()
   await model.reach('done')
   t.strictSame([statesOf(model), model.client.app.serving, model.running], [['2 taken'], 2, []])
+})
+
+t.test('the first migration waits for a snapshot of a database that has started early', async t => {
+  const model = new Model()
+  model.client.backups = { data: 'hourly' }
+  model.client.apply(shop())
+  model.client.order({ stopped: ['web', 'worker'], starting: ['db'], startedEarly: ['db'] })
+  await model.until(() => model.client.app.starting?.length === 0)
+  const { running, snapshots } = model
+  model.events.length = 0
+  snapshots.hanging.add('a')
+  model.client.order({ stopped: undefined })
+  await model.wait(20_000)
+  t.strictSame([statesOf(model), startsOf(model), model.running], [['1 wanted'], [], running])
+  snapshots.hanging.clear()
+  await model.reach('done')
+  t.strictSame([statesOf(model), model.client.app.serving], [['1 saved'], 1])
 })

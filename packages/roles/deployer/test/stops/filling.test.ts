@@ -1,5 +1,7 @@
 /** Goal: a mistake while volumes are filled lets no service start on the wrong files. */
-import { JOBS, ROUTE_ACCESS, RUNTIME_OPTIONS } from '@hivemind/contracts'
+import {
+  GUEST_TOPICS, JOBS, RELEASE_SNAPSHOT_SUPPORT, ROUTE_ACCESS, RUNTIME_OPTIONS, volumeDefinition
+} from '@hivemind/contracts'
 import t from 'tap'
 import { RUN } from '../../src/kinds.ts'
 import { ADMIN, Deployer } from '../deployer.ts'
@@ -39,3 +41,33 @@ for (const [title, second, isRepeated] of [
     await (isRepeated ? t.resolves(deployer.order('start')) : t.rejects(deployer.order('start'), /has broken off/))
   })
 }
+
+t.test('an early start on backed-up data needs --force once for each release', async t => {
+  const deployer = await created()
+  const definition = { ...volumeDefinition(), backup: 'daily', placed: 1, install: 1, installed: true }
+  deployer.put('vm', 'volume.shop_data', definition, { 'hivemind-app': 'shop' })
+  const facts = Object.fromEntries(deployer.rows('vm').map(({ id }) => [id.toLowerCase(), { isProtected: true }]))
+  deployer.role.apply({
+    capabilities: [RUNTIME_OPTIONS, JOBS, ROUTE_ACCESS, ...Object.values(RELEASE_SNAPSHOT_SUPPORT)],
+    resources: deployer.role.resources.map(row => row.kind === 'vm' ? { ...row, parent: 'a' } : row),
+    members: [{ id: 'a', name: 'a', addresses: [], reachable: true }],
+    feeds: [{ topic: GUEST_TOPICS.guests, origin: 'a', boot: 1, seq: 1, at: 0, facts }]
+  })
+  const [db, refusal] = [{ services: ['db'] }, /shop_data before the snapshot of release/]
+  await t.rejects(deployer.order('start', db), refusal)
+  t.strictSame((await deployer.order('start', {}, { ...ADMIN, dryRun: true })).refusals, [])
+  await deployer.order('start', { services: ['other'] })
+  await deployer.order('start', { ...db, force: true })
+  await deployer.order('stop')
+  await deployer.order('start', db)
+  t.strictSame(deployer.app().startedEarly, ['other', 'db'])
+  await deployer.apply({ db: { ...mounting('data'), content: 'v2' }, other: mounting('other') }, { noStart: true })
+  await t.rejects(deployer.order('start', db), refusal)
+})
+
+t.test('the history shows a release as stopped until its first start', async t => {
+  const deployer = await created()
+  t.equal((await deployer.show()).releases[0]?.state, 'stopped')
+  await deployer.order('start')
+  t.equal((await deployer.show()).releases[0]?.state, 'rolling')
+})

@@ -55,7 +55,7 @@ export function stopsAfter (request: Request, draft: Draft, jobs: ReadonlySet<st
     refusals,
     warnings: listed('these stay stopped, so the release passes without a test of their new version',
       untested.map(one => one.name)),
-    revise: ({ stopped: _before, rollout, ...app }) =>
+    revise: ({ stopped: _before, startedEarly: _early, rollout, ...app }) =>
       isFirst ? { ...app, stopped } : { ...app, ...rollout && { rollout }, ...stopped.length > 0 && { stopped } }
   }
 }

@@ -8,6 +8,7 @@ import * as z from 'zod'
 import { ordersSnapshots } from '../../compat.ts'
 import { protectionOf, type ServiceVersion } from '../../state/applications.ts'
 import { TAGS, volumeResource } from '../../state/names.ts'
+import type { Snapshot } from '../../state/snapshot.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 
 const protectedFact = z.object({ isProtected: z.literal(true) })
@@ -19,8 +20,13 @@ const isFirst = ({ application }: RolloutState): boolean => application?.app.ser
 const isBackedUp = (volume: string, { application }: RolloutState): boolean =>
   protectionOf(volume, application?.releases.get(application.app.serving)).backup !== undefined
 
-const guestsOfRelease = ({ snapshot, name, release }: RolloutState) =>
-  snapshot.replicasOf(name).filter(one => one.release === release && !one.isRun)
+/** A service that has started early has taken a dump, which the snapshot is to save from the jobs of the rollout. */
+const guestsOfRelease = ({ snapshot, name, release, application }: RolloutState) => snapshot.replicasOf(name)
+  .filter(one => one.release === release && !one.isRun && application?.app.startedEarly?.includes(one.service) !== true)
+
+/** Whether a volume has a schedule, and its node has it in the format that allows snapshots. */
+export const allowsSnapshot = (row: ResourceRow, snapshot: Snapshot): boolean =>
+  row.definition['backup'] !== undefined && protectedFact.safeParse(snapshot.factOf(row)).success
 
 export function volumesToSave (rollout: RolloutState): readonly ResourceRow[] {
   const { name: app, snapshot, target, fallback } = rollout
@@ -31,7 +37,7 @@ export function volumesToSave (rollout: RolloutState): readonly ResourceRow[] {
     if (row?.tags[TAGS.app] !== app || !owesBackups(lifeOf(row))) return []
     if (isBackedUp(name, rollout)) return row
     // A volume that only gets its schedule now must not cost the others their snapshot while it is converted.
-    return row.definition['backup'] !== undefined && protectedFact.safeParse(snapshot.factOf(row)).success ? row : []
+    return allowsSnapshot(row, snapshot) ? row : []
   })
 }
 
