@@ -10,7 +10,7 @@
  * `--release COMMIT` measures the hivemind of that commit instead of this checkout.
  */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -21,7 +21,7 @@ import { oldRelease } from '../test/support/old-release.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { requireProgram } from './measure/processes.ts'
 import { managementCpuMs, measureFootprints, startedPrograms, sum } from './measure/profiling/footprint.ts'
-import { buildImage, composeText, installSwarm, startHivemind, startSwarm } from './measure/swarm/orchestrators.ts'
+import { buildImage, installSwarm, startHivemind, startSwarm } from './measure/swarm/orchestrators.ts'
 import { comparisonTable, missesLimit, processTable, type Row, SIDES, type Side } from './measure/swarm/tables.ts'
 
 const STARTS = { swarm: startSwarm, hivemind: startHivemind }
@@ -68,7 +68,6 @@ async function measure (side: Side, cleanup: Cleanup): Promise<void> {
   const file = join(directory, 'compose.yaml')
   for (const step of steps) {
     const { name, replicas, added, memoryRatioMax } = step
-    writeFileSync(file, composeText(step))
     const [cpuMs, startMs] = [managementCpuMs(), performance.now()]
     await deploy(file, step)
     note(`${name}, s`, (performance.now() - startMs) / 1_000, TIME_RATIO_MAX)

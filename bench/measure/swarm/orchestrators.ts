@@ -1,5 +1,5 @@
 /** One node of hivemind or of Docker Swarm, and the Compose file that both deploy. Call `enterOwnNetwork` first. */
-import { cpSync, symlinkSync } from 'node:fs'
+import { cpSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { unpackPackages } from '../../../test/docker/debian-packages.ts'
@@ -12,18 +12,18 @@ import { expectOk, until } from '../../../test/support/fleet.ts'
 
 export interface Deployment { readonly replicas: number, readonly version: number }
 
-/** Resolves when the orchestrator says that the deployment is complete. */
+/** Writes the file, and resolves when the orchestrator says that the deployment is complete. */
 export type Deploy = (file: string, deployment: Deployment) => Promise<void>
 
 /** `until` pauses twice as long again. More questions would take CPU time from Swarm. */
 export const POLL_MS = 40
 const SERVE = 'trap "exit 0" TERM; echo $$VERSION > /index.html; httpd -f -p 80 -h / & wait'
 
-export const composeText = ({ replicas, version }: Deployment): string => JSON.stringify({
+const composeText = ({ replicas, version }: Deployment, image: string): string => JSON.stringify({
   version: '3.8',
   services: {
     web: {
-      image: 'box', command: ['sh', '-c', SERVE], environment: { VERSION: String(version) },
+      image, command: ['sh', '-c', SERVE], environment: { VERSION: String(version) },
       healthcheck: { test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1/'], interval: '5s' },
       deploy: {
         replicas, endpoint_mode: 'dnsrr', update_config: { order: 'start-first', parallelism: 0 },
@@ -47,7 +47,10 @@ export function buildImage (directory: string): string {
 export async function startHivemind (cleanup: Cleanup, image: string, program?: string): Promise<Deploy> {
   const cluster = new AppHosts(cleanup, HOST.name, program)
   await startNode(cluster, image)
-  return async file => await applyFile(cluster, 'shop', file)
+  return async (file, deployment) => {
+    writeFileSync(file, composeText(deployment, 'box'))
+    await applyFile(cluster, 'shop', file)
+  }
 }
 
 /** @returns the directory of its guests */
@@ -72,11 +75,18 @@ export async function applyFile ({ fleet }: AppHosts, name: string, file: string
 /** Downloads what the cache lacks, so call it once before `enterOwnNetwork`. */
 export const installSwarm = (): string => unpackPackages('bookworm', ['docker.io', 'containerd', 'tini'])
 
+/** @returns its id. For an image with a name, each task would first ask Docker Hub */
+export async function importIntoSwarm (docker: Docker, image: string): Promise<string> {
+  await docker.importImage('box', image)
+  return (await docker.command('image', 'inspect', '--format={{.Id}}', 'box')).trim()
+}
+
 export async function startSwarm (cleanup: Cleanup, image: string): Promise<Deploy> {
   const docker = await Docker.start(cleanup, { root: installSwarm(), storage: 'overlay2' })
   await docker.command('swarm', 'init', '--advertise-addr', HOST.address)
-  await docker.importImage('box', image)
+  const imageId = await importIntoSwarm(docker, image)
   return async (file, { replicas, version }) => {
+    writeFileSync(file, composeText({ replicas, version }, imageId))
     await docker.command('stack', 'deploy', '--resolve-image=never', '--compose-file', file, 'shop')
     // A task with a health check counts as running only when it is healthy.
     await until(`${replicas} tasks of version ${version}`, async () => {

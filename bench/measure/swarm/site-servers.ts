@@ -10,7 +10,7 @@ import { HOST } from '../../../test/docker/engines/engine.ts'
 import type { AppHosts } from '../../../test/support/app-hosts.ts'
 import { type Cleanup, runSystem } from '../../../test/support/cleanup.ts'
 import { until } from '../../../test/support/fleet.ts'
-import { applyFile, installSwarm, POLL_MS, type Service, startNode } from './orchestrators.ts'
+import { applyFile, importIntoSwarm, installSwarm, POLL_MS, type Service, startNode } from './orchestrators.ts'
 
 /** The bench must run on this host, because Swarm has no proxy here through which another one could reach the sites. */
 export const SWARM_HOST = 'c'
@@ -104,9 +104,7 @@ export async function startSwarmServer ({ network }: AppHosts, image: string, cl
   const host = { network, name: SWARM_HOST }
   const docker = await Docker.start(cleanup, { root: installSwarm(), storage: 'overlay2', host })
   await docker.command('swarm', 'init', '--advertise-addr', network.ip(SWARM_HOST))
-  await docker.importImage('box', image)
-  // For an image with a name, each task would first ask Docker Hub.
-  const imageId = (await docker.command('image', 'inspect', '--format={{.Id}}', 'box')).trim()
+  const imageId = await importIntoSwarm(docker, image)
   return {
     namespace: network.namespaceFile(SWARM_HOST),
     disk: () => docker.dataRoot,
