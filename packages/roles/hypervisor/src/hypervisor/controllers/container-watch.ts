@@ -13,7 +13,7 @@ import { cgroupOf } from '../drivers/container/cgroup-paths.ts'
 import { damagedLower } from '../drivers/container/images/integrity.ts'
 import { mountsOf } from '../drivers/container/paths.ts'
 import { isPausedByRole } from '../drivers/container/pause.ts'
-import { isAlive, readRun } from '../drivers/container/run-record.ts'
+import { isAlive, type RunRecord, readRun } from '../drivers/container/run-record.ts'
 import { appArmor } from '../drivers/container/spec/apparmor.ts'
 import { routesOf } from '../networks/watch/routes.ts'
 import { isFrozen } from '../os/cgroups.ts'
@@ -39,10 +39,8 @@ export class ContainerWatch {
     const found = containers.flatMap(vm => {
       const disks = (mounted.get(mountsOf({ directory: join(real, vm.id) })) ?? [])
         .filter(({ device }) => device.startsWith('/dev/loop'))
-      const directory = join(guests, vm.id)
       return diskProblem(vm, disks, node) ?? volumeProblem(vm, disks, here, node) ??
-        processProblem(vm, directory, node) ?? setupProblem(vm, directory, node) ??
-        confinementProblem(vm, directory, node) ?? []
+        processProblem(vm, join(guests, vm.id), node) ?? []
     })
     if (found.length === 0) this.#validUntilMs = performance.now() + VALID_MS
     return found
@@ -69,16 +67,16 @@ function lacksContent ({ point }: Mount): boolean {
 }
 
 function volumeProblem (vm: Vm, disks: readonly Mount[], here: readonly Vm[], node: string): Problem | undefined {
+  const emptied = disks.filter(disk => basename(disk.point).startsWith('volume-') && lacksContent(disk))
+  if (emptied.length === 0) return undefined
   const volume = here.filter(isVolume).find(({ name, volumeName, copy }) =>
     copy === undefined && name === resourceNameOf(volumeName) &&
-    disks.some(disk => basename(disk.point) === `volume-${volumeName}` && lacksContent(disk)))
+    emptied.some(({ point }) => basename(point) === `volume-${volumeName}`))
   return volume && deletedDiskProblem(vm, node, { volume })
 }
 
 /** Whether a container has lost something that each start sets up. */
-function setupProblem (vm: Vm, directory: string, node: string): Problem | undefined {
-  const run = readRun({ directory })
-  if (run === null || !isAlive(run)) return undefined
+function setupProblem (vm: Vm, directory: string, run: RunRecord, node: string): Problem | undefined {
   const lower = damagedLower({ directory })
   if (lower !== undefined) return impairedGuestProblem(vm, node, `the files of its image were deleted from ${lower}`)
   const present = run.routes && routesOf(run.pid)
@@ -86,9 +84,7 @@ function setupProblem (vm: Vm, directory: string, node: string): Problem | undef
   return lost.length === 0 ? undefined : impairedGuestProblem(vm, node, `it has lost its route ${lost.join(' and ')}`)
 }
 
-function confinementProblem (vm: Vm, directory: string, node: string): Problem | undefined {
-  const run = readRun({ directory })
-  if (run === null || !isAlive(run)) return undefined
+function confinementProblem (vm: Vm, directory: string, run: RunRecord, node: string): Problem | undefined {
   const lost = lostControllers(cgroupOf({ vm: declared(vm), directory }), run.pid)
   if (lost.length > 0) return impairedGuestProblem(vm, node, `it was taken out of its limits for ${lost.join(' and ')}`)
   return run.profileFailure !== undefined && appArmor.isUnconfined(run.pid)
@@ -99,7 +95,9 @@ function confinementProblem (vm: Vm, directory: string, node: string): Problem |
 function processProblem (vm: Vm, directory: string, node: string): Problem | undefined {
   if (isFrozen(cgroupOf({ vm: declared(vm), directory })) && !isPausedByRole({ directory }))
     return impairedGuestProblem(vm, node, 'it is frozen, because something has paused its control group')
-  return isStopped(readRun({ directory })?.pid ?? 0)
+  const run = readRun({ directory })
+  if (run === null || !isAlive(run)) return undefined
+  return isStopped(run.pid)
     ? impairedGuestProblem(vm, node, 'it is frozen, because a signal has stopped its main process')
-    : undefined
+    : setupProblem(vm, directory, run, node) ?? confinementProblem(vm, directory, run, node)
 }

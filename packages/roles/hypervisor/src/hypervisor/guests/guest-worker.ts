@@ -16,7 +16,7 @@ import {
   hasNode, isChangedSince, isReplica, isServiceReplica, isStandby, isVolume, restoreVm, type Vm
 } from '../../shared/vm.ts'
 import { DisksBusyError, type Process, problemCodeOf, WaitingError } from '../driver.ts'
-import { watchEntries } from '../os/polled-files.ts'
+import { watchPath } from '../os/polled-files.ts'
 import { Waker } from '../os/waker.ts'
 import type { Driver, GuestPlace } from '../own-driver.ts'
 import { GuestActions } from './guest-actions.ts'
@@ -118,7 +118,7 @@ export class GuestWorker {
     if (this.#failures > 0 || this.fact?.problem !== '' || isStandby(vm) || volumes.needsTending(vm.id)) return
     const hasNewStatus = driver.watchStatus?.(place, status)
     if (hasNewStatus == null) return
-    const hasOtherFiles = watchEntries(place.disks)
+    const hasOtherFiles = watchPath(place.disks)
     const hasChanged = (): boolean =>
       this.#node.driver(vm.driver) !== driver || hasNewStatus() || hasOtherFiles() || volumes.mustUnmount(vm)
     this.#nextLookMs = Math.max(SOON_MS, Math.min(REST_MS + nextRoundMs(), driver.nextLookMs?.(place) ?? Infinity))

@@ -6,7 +6,8 @@
  * belongs to the network namespace, outlives the role, and ends with a reboot.
  */
 import { isNetworkDevice } from '../../shared/network.ts'
-import { applyNftScript, type Links, listChains, readIpv4Sysctl, writeIpv4Sysctl } from './links.ts'
+import { type Links, listChains, readIpv4Sysctl, writeIpv4Sysctl } from './links.ts'
+import type { Ruleset } from './ruleset.ts'
 
 const TABLE = 'hivemind-forwarding'
 /** The chain that exists says who has turned forwarding on. Ours has the filter, and the other one is empty. */
@@ -38,9 +39,12 @@ const transitFilterRules = (links: Links): readonly string[] => [
 ]
 
 export class Forwarding {
+  readonly #rules: Ruleset
   /** The owner is also kept in memory, in case a firewall removes the chain. */
   #owner: Owner | null = null
   #isNeeded = false
+
+  constructor (rules: Ruleset) { this.#rules = rules }
 
   /** Whether we may have turned forwarding on, and do not filter. */
   get isUnfiltered (): boolean { return this.#isNeeded && this.#owner === 'unknown' }
@@ -61,7 +65,7 @@ export class Forwarding {
     this.#owner = owner
     if (owner === 'unknown') return
     const rules = owner === 'us' ? transitFilterRules(links) : [`add chain ip ${TABLE} ${CHAINS.others}`]
-    await applyNftScript([`add table ip ${TABLE}`, ...rules])
+    await this.#rules.apply([`add table ip ${TABLE}`, ...rules])
   }
 
   /**
@@ -74,7 +78,7 @@ export class Forwarding {
     const bridges = [...links.values()].filter(({ linkinfo }) => linkinfo?.info_kind === 'bridge')
     if (bridges.some(({ ifname }) => isOurs || isNetworkDevice(ifname))) return
     if (isOurs) await writeIpv4Sysctl('ip_forward', 0)
-    await applyNftScript([`add table ip ${TABLE}`, `delete table ip ${TABLE}`])
+    await this.#rules.apply([`add table ip ${TABLE}`, `delete table ip ${TABLE}`])
     this.#owner = null
   }
 }

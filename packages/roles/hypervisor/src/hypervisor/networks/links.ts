@@ -52,6 +52,11 @@ export async function listLinks (): Promise<Links> {
   return new Map(links.map(link => [link.ifname, { ...link, hasDefaultRoute: link.ifname === outward }]))
 }
 
+/** Unlike `listLinks`, this starts no program. */
+export async function listDeviceNames (): Promise<readonly string[]> {
+  return (await readFile('/proc/net/dev', 'utf8')).match(/\S+(?=:)/g) ?? []
+}
+
 /** Run commands of ip(8) as one batch, which stops at the first failure. */
 export async function changeLinks (commands: readonly string[]): Promise<void> {
   if (commands.length > 0) await run('ip', ['-batch', '-'], `${commands.join('\n')}\n`)

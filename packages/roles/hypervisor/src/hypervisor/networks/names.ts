@@ -6,11 +6,11 @@
  *
  * Nodes that share a network namespace, as in a lab, also share the bridges of their cluster.
  */
-import { createHash } from 'node:crypto'
+import { hash as digest } from 'node:crypto'
 import type { GuestLink } from '../driver.ts'
 
 const hash = (text: string, length: number): string =>
-  BigInt(`0x${createHash('sha256').update(text).digest('hex')}`).toString(36).slice(-length)
+  BigInt(`0x${digest('sha256', text)}`).toString(36).slice(-length)
 
 /** All devices of a cluster's networks begin with this prefix. */
 export const clusterPrefix = (cluster: string): string => `hn${hash(cluster, 4)}`
@@ -58,20 +58,23 @@ export interface CardDevices {
   readonly end: string
 }
 
-export const cardDevices = (node: string, vm: string, card: number): CardDevices => ({
-  port: `${nodePrefix(node)}p${guestHash(vm)}${card}`, end: `${nodePrefix(node)}e${guestHash(vm)}${card}`
-})
+export function cardDevices (node: string, vm: string, card: number): CardDevices {
+  const [prefix, suffix] = [nodePrefix(node), `${guestHash(vm)}${card}`]
+  return { port: `${prefix}p${suffix}`, end: `${prefix}e${suffix}` }
+}
 
 export const isGuestPort = (device: string): boolean => /^hg.{4}p/.test(device)
 
 /** The ports of a guest of this node. */
-export const portsOf = (devices: Iterable<string>, node: string, vm: string): readonly string[] =>
-  [...devices].filter(name => name.startsWith(`${nodePrefix(node)}p${guestHash(vm)}`))
+export function portsOf (devices: Iterable<string>, node: string, vm: string): readonly string[] {
+  const prefix = `${nodePrefix(node)}p${guestHash(vm)}`
+  return [...devices].filter(name => name.startsWith(prefix))
+}
 
 /** The ports of all guests of this node but these. */
 export function otherPorts (devices: Iterable<string>, node: string, vms: Iterable<string>): readonly string[] {
-  const known = new Set([...vms].map(guestHash))
-  return [...devices].filter(name => name.startsWith(`${nodePrefix(node)}p`) && !known.has(guestPart(name)))
+  const [prefix, known] = [`${nodePrefix(node)}p`, new Set([...vms].map(guestHash))]
+  return [...devices].filter(name => name.startsWith(prefix) && !known.has(guestPart(name)))
 }
 
 /** The port of a guest, and the MAC and address that the guest may send from. */

@@ -17,7 +17,7 @@ import {
 } from './firewall.ts'
 import { Forwarding } from './forwarding.ts'
 import {
-  announcement, applyNftScript, changeLinks, disableIpv6, type Links, listCounters, listLinks, listRoutedDevices,
+  announcement, changeLinks, disableIpv6, type Links, listCounters, listDeviceNames, listLinks, listRoutedDevices,
   readIpv4Sysctl, sendFrames, setFdbEntries, setFlooding, setNeighbours, writeDeviceSysctls, writeIpv4Sysctl
 } from './links.ts'
 import { cardDevices, isGuestPort, nodePrefix, otherPorts, portsOf } from './names.ts'
@@ -32,6 +32,7 @@ import { type Resolver, Resolvers } from './resolver/resolvers.ts'
 import {
   type Applications, type ChosenServers, GUEST_ZONE, hostsFile, type NameRecord, type Scope, scopesOf
 } from './resolver/scopes.ts'
+import { Ruleset } from './ruleset.ts'
 import { tunnelProcesses } from './tunnel.ts'
 import { cardFailure, damageOf, type HostNetwork, planReconnection } from './watch/damage.ts'
 
@@ -76,7 +77,8 @@ export class NodeNetworks {
   #applied = ''
   #appliedRules = ''
   readonly #resolvers = new Resolvers()
-  readonly forwarding = new Forwarding()
+  readonly #rules = new Ruleset()
+  readonly forwarding = new Forwarding(this.#rules)
   readonly tunnel = new NodeTunnel()
   #local: readonly LocalNetwork[] = []
   /** The devices as they were seen last. */
@@ -176,21 +178,26 @@ export class NodeNetworks {
   async update (isRepair = false): Promise<void> {
     this.#hasLeft = false
     await this.#queue.add(async () => {
-      if (isRepair) this.#applied = ''
-      if (!isRepair && this.#applied === this.#stateKey) return this.#resolvers.updateHosts(this.#hostsFiles())
-      const { links, local } = await this.#reconcileDevices()
-      const { cluster, networks } = this.#state()
-      const ports = guestPorts(cluster, links)
-      // A restart of the node's firewall often removes all rules, including those of running guests.
-      if (isRepair && local.length + ports.length > 0) await applyNftScript(replaceGuestRules(cluster, ports))
-      // Guests of an encrypted network stay connected to their bridge when the tunnel fails.
-      if (isRepair && local.length === 0 && this.tunnel.failure !== null && networks.some(one => one.encrypted))
-        await applyNftScript(networkRules(cluster, local))
-      await this.#applyResolversAndPorts(local, links, isRepair)
-      if (local.length === 0) return
-      const host = await this.#readHost(links)
-      await changeLinks(local.flatMap(one => planReconnection(one, host)))
+      if (isRepair) await this.#rules.repair(async () => await this.#apply(true))
+      else if (this.#applied !== this.#stateKey) await this.#apply(false)
+      else this.#resolvers.updateHosts(this.#hostsFiles())
     })
+  }
+
+  async #apply (isRepair: boolean): Promise<void> {
+    if (isRepair) this.#applied = ''
+    const { links, local } = await this.#reconcileDevices()
+    const { cluster, networks } = this.#state()
+    const ports = guestPorts(cluster, links)
+    // A restart of the node's firewall often removes all rules, including those of running guests.
+    if (isRepair && local.length + ports.length > 0) await this.#rules.apply(replaceGuestRules(cluster, ports))
+    // Guests of an encrypted network stay connected to their bridge when the tunnel fails.
+    if (isRepair && local.length === 0 && this.tunnel.failure !== null && networks.some(one => one.encrypted))
+      await this.#rules.apply(networkRules(cluster, local))
+    await this.#applyResolversAndPorts(local, links, isRepair)
+    if (local.length === 0) return
+    const host = await this.#readHost(links)
+    await changeLinks(local.flatMap(one => planReconnection(one, host)))
   }
 
   /** Leave all networks to which no guest of this node is connected. */
@@ -231,7 +238,7 @@ export class NodeNetworks {
       ...network.bridge === '' ? [`link set ${devices.port} type bridge_slave hairpin on`] : [],
       `link set ${devices.port} alias ${aliasOf(cluster, link)}`
     ]))
-    await applyNftScript(guestRules(cluster, cards.map(({ link, devices: { port } }) => ({ ...link, port }))))
+    await this.#rules.apply(guestRules(cluster, cards.map(({ link, devices: { port } }) => ({ ...link, port }))))
     // The node does not hear its own announcements, so it would answer to the MAC that had the address before. A full
     // neighbour table refuses only new entries, which must not keep a guest from starting.
     await setNeighbours(cards.map(({ link, bridge }) => ({ ...link, bridge }))).catch(() => {})
@@ -298,8 +305,9 @@ export class NodeNetworks {
     const { cluster, self, networks, networkNodes } = this.#state()
     const text = this.#stateKey
     for (let attempt = 1; ; attempt++) {
-      const needsTunnel = !isLeaving && await this.#connectTunnel()
-      const links = await listLinks()
+      const found = await listLinks()
+      const needsTunnel = !isLeaving && await this.#connectTunnel(found)
+      const links = needsTunnel && !this.tunnel.isReadyIn(found) ? await listLinks() : found
       const node = { cluster, self, nameServers: getServers() }
       const local = isLeaving ? [] : localNetworks(node, networks, networkNodes, links, this.tunnel.device)
       const removal = planRemoval(cluster, local, links, needsTunnel)
@@ -316,9 +324,9 @@ export class NodeNetworks {
         if (attempt === ATTEMPTS_MAX) throw error
         continue
       }
-      if (local.length > 0) await applyNftScript(networkRules(cluster, local))
+      if (local.length > 0) await this.#rules.apply(networkRules(cluster, local))
       else if (removal.length > 0 && ![...links.keys()].some(isGuestPort)) {
-        await applyNftScript([...deleteNetworkRules(cluster), ...deleteNodeRules(ownerName(cluster, self))])
+        await this.#rules.apply([...deleteNetworkRules(cluster), ...deleteNodeRules(ownerName(cluster, self))])
         await this.forwarding.release(await listLinks())
       }
       if (local.length > 0) await configureDevices(local)
@@ -329,10 +337,10 @@ export class NodeNetworks {
   }
 
   /** @returns whether this node needs the tunnel */
-  async #connectTunnel (): Promise<boolean> {
+  async #connectTunnel (links: Links): Promise<boolean> {
     const { cluster, self, networks, networkNodes, besideNat = [] } = this.#state()
     const members = networkNodes.filter(one => networks.some(({ id, encrypted }) => id === one.network && encrypted))
-    return await this.tunnel.connect(cluster, self, [...members, ...besideNat])
+    return await this.tunnel.connect(cluster, self, [...members, ...besideNat], links)
   }
 
   /**
@@ -347,7 +355,7 @@ export class NodeNetworks {
     // A node that never had a network needs neither root nor nft.
     if (local.length === 0 && this.#appliedRules === '') return
     const rules = nodeRules(owner, { networks: local, resolvers: this.#resolvers.running, forwards })
-    if (isRepair || rules.join() !== this.#appliedRules) await applyNftScript(rules)
+    if (isRepair || rules.join() !== this.#appliedRules) await this.#rules.apply(rules)
     this.#appliedRules = rules.join()
   }
 
@@ -384,10 +392,10 @@ export class NodeNetworks {
   }
 
   async #removePorts (choose: (devices: readonly string[]) => readonly string[]): Promise<void> {
-    const ports = choose([...(await listLinks()).keys()])
+    const ports = choose(await listDeviceNames())
     if (ports.length === 0) return
     await changeDevices(links => ports.filter(port => links.has(port)).map(port => `link delete ${port}`))
-    await applyNftScript(ports.flatMap(port => deleteGuestRules(this.#state().cluster, port)))
+    await this.#rules.apply(ports.flatMap(port => deleteGuestRules(this.#state().cluster, port)))
     const { links, local } = await this.#reconcileDevices() // Their network may be gone already.
     // After `leave`, the resolvers of the remaining guests must stay although their networks are no longer listed.
     if (!this.#hasLeft || guestPorts(this.#state().cluster, links).length === 0)

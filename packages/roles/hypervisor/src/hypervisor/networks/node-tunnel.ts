@@ -3,10 +3,10 @@ import { haveDifferentRouters, REPORTED_TUNNELS_MAX } from '@hivemind/contracts'
 import { addressesOf, ipFamily } from '@hivemind/role'
 import { hasNetworkTopics } from '../../compat.ts'
 import type { NetworkNode, NetworkView } from '../view.ts'
-import { type Links, listLinks } from './links.ts'
+import type { Links } from './links.ts'
 import { type TunnelPeer, WIREGUARD_PORT } from './peers.ts'
 import { type ConnectedTunnel, underlayOf } from './plan.ts'
-import { connectPeers, openTunnel } from './tunnel.ts'
+import { connectPeers, isSetUp, openTunnel } from './tunnel.ts'
 import { reachesKernel } from './watch/echo.ts'
 import { NatProbes } from './watch/nat-probes.ts'
 
@@ -71,12 +71,11 @@ export class NodeTunnel {
    * @param members - the nodes that need the tunnel; of several entries for a node, the last counts
    * @returns whether this node is among them
    */
-  async connect (cluster: string, self: string, members: readonly TunnelNode[]): Promise<boolean> {
+  async connect (cluster: string, self: string, members: readonly TunnelNode[], links: Links): Promise<boolean> {
     const nodes = new Map(members.map(one => [one.node, one]))
     const own = nodes.get(self)
     this.#own = own
     this.#others = [...nodes.values()].filter(one => one !== own)
-    const links: Links = own === undefined ? new Map() : await listLinks()
     try {
       if (own === undefined) this.#device = null
       else {
@@ -91,6 +90,11 @@ export class NodeTunnel {
       this.#failure = `it cannot be encrypted: ${(error as Error).message}`
     }
     return own !== undefined
+  }
+
+  /** Whether `connect` has had no reason to change these devices. */
+  isReadyIn (links: Links): boolean {
+    return this.#failure === null && this.#device !== null && isSetUp(this.#device, links)
   }
 
   /** @returns whether there is news, for `connect` and for other nodes */

@@ -42,20 +42,23 @@ const wg = async (...given: readonly string[]): Promise<string> =>
 export async function openTunnel (cluster: string, underlayMtu: number, links: Links): Promise<Tunnel> {
   if (findProgram('wg') === undefined) throw new Error('this node lacks the program wg: apt install wireguard-tools')
   const device = tunnelDevice(cluster, readlinkSync('/proc/self/ns/net'))
-  const link = links.get(device)
-  if (link === undefined) await createDevice(device)
+  if (!links.has(device)) await createDevice(device)
   const publicKey = await ensureKey(device)
   const tunnel = {
     device, publicKey, address: addressOf(publicKey), mtu: Math.max(IPV6_MTU_MIN, underlayMtu - WIREGUARD_HEADER)
   }
-  const hasAddress = link?.addr_info.some(({ local }) => local === tunnel.address) === true
-  if (hasAddress && link?.mtu === tunnel.mtu && link.flags.includes('UP')) return tunnel
+  if (isSetUp(tunnel, links)) return tunnel
   await enableIpv6(device)
   await changeLinks([
     `link set ${device} addrgenmode none`, `link set ${device} mtu ${tunnel.mtu} up`,
     `address replace ${tunnel.address}/64 dev ${device} nodad`
   ])
   return tunnel
+}
+
+export function isSetUp ({ device, address, mtu }: Tunnel, links: Links): boolean {
+  const link = links.get(device)
+  return link?.mtu === mtu && link.flags.includes('UP') && link.addr_info.some(({ local }) => local === address)
 }
 
 /** wireguard-go goes into the background, and ends when its device is deleted. */

@@ -99,13 +99,13 @@ const numberIn = (path: string, pattern = /^(\d+)/): number => Number(pattern.ex
 const usageOf = (cpuSeconds: number, memoryBytes: number): Usage | null =>
   Number.isNaN(cpuSeconds + memoryBytes) ? null : { cpuSeconds, memoryBytes }
 
-/** The CPU time and memory of a group, from the files of version 2, or else from those of version 1. */
-export const cgroupUsage = (group: string): Usage | null =>
-  usageOf(
-    numberIn(`${CGROUPS}${group}/cpu.stat`, /^usage_usec (\d+)/m) / 1e6,
-    numberIn(`${CGROUPS}${group}/memory.current`)
-  ) ??
-  usageOf(
-    numberIn(`${CGROUPS}/cpuacct${group}/cpuacct.usage`) / 1e9,
-    numberIn(`${CGROUPS}/memory${group}/memory.usage_in_bytes`)
-  )
+/** The CPU time and memory of a group. */
+export const cgroupUsage = (group: string): Usage | null => isVersion2()
+  ? usageOf(
+      numberIn(`${CGROUPS}${group}/cpu.stat`, /^usage_usec (\d+)/m) / 1e6,
+      numberIn(`${CGROUPS}${group}/memory.current`)
+    )
+  : usageOf(
+      numberIn(`${CGROUPS}/cpuacct${group}/cpuacct.usage`) / 1e9,
+      numberIn(`${CGROUPS}/memory${group}/memory.usage_in_bytes`)
+    )

@@ -6,9 +6,9 @@ const TEXTS_MAX = 512
 /** Changes that follow each other within this time may get the same timestamp. */
 const RECENT_MS = 2_000
 
-/** @returns a test of whether a directory may have got or lost an entry, since a moment before this call */
-export function watchEntries (directory: string): () => boolean {
-  const changedAt = (): number | undefined => statSync(directory, { throwIfNoEntry: false })?.ctimeMs
+/** @returns a test of whether a file or a directory's list of entries may have changed, since just before this call */
+export function watchPath (path: string): () => boolean {
+  const changedAt = (): number | undefined => statSync(path, { throwIfNoEntry: false })?.ctimeMs
   const before = changedAt()
   const isRecent = before !== undefined && Math.abs(Date.now() - before) < RECENT_MS
   return () => isRecent || changedAt() !== before

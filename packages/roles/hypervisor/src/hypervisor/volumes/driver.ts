@@ -8,7 +8,7 @@ import { needsProtection, type Vm } from '../../shared/vm.ts'
 import { sizeOf, volumeNameOf } from '../../shared/volume.ts'
 import type { Process } from '../driver.ts'
 import { withFileLock } from '../os/file-lock.ts'
-import { watchEntries } from '../os/polled-files.ts'
+import { watchPath } from '../os/polled-files.ts'
 import type { DiskPlace, Driver, Guest } from '../own-driver.ts'
 import type { VolumePlace } from './btrfs.ts'
 import { unmountConversion } from './conversion.ts'
@@ -138,7 +138,7 @@ class VolumeDriver implements Driver {
     // The snapshots of a protected volume are swept whenever it was mounted anew.
     const device = isProtected === true ? deviceOf(file) : undefined
     if (measured === undefined || device === null || !existsSync(file)) return null
-    const [{ size }, hasOtherMounts] = [statSync(file), watchEntries(place.directory)]
+    const [{ size }, hasOtherMounts] = [statSync(file), watchPath(place.directory)]
     return () => performance.now() - measured.atMs >= MEASURE_MS || statSync(file).size !== size || hasOtherMounts() ||
       parentsOf(file) !== undefined || (device !== undefined && deviceOf(file) !== device)
   }

@@ -26,6 +26,9 @@ const EVENTS: Readonly<Record<string, (guest: Guest) => unknown>> = {
     rmSync(outputOf(guest))
     writeFileSync(outputOf(guest), '')
   },
+  'its record is overwritten in place' (guest) {
+    writeFileSync(join(bundleOf(guest), 'run.json'), JSON.stringify({ ...readRun(guest), failures: 1 }))
+  },
   'a pause is left over': guest => writeFileSync(join(bundleOf(guest), 'paused'), '')
 }
 

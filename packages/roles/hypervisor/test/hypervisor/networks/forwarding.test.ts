@@ -63,3 +63,21 @@ t.test('a node of an earlier release is left alone and reported, until forwardin
   t.same([await isRouted(false), await node.call('isUnfiltered')], [false, false])
   t.equal(await node.call('shell', `cat ${FORWARDING}`), '1\n')
 })
+
+t.test('the periodic check writes the rules again only after a change, of which it needs no event', { skip }, async t => {
+  const { node } = await start(t, 0)
+  /** A rule that is written again gets a new handle. */
+  const check = async (): Promise<string> => {
+    await node.call('check')
+    return await node.call('shell', 'nft --handle --stateless list ruleset')
+  }
+  const first = await check()
+  t.equal(await check(), first)
+  await node.call('shell', 'nft insert rule ip hivemind-forwarding strangers ip ttl 77 accept')
+  t.match(await node.call('nft'), 'ttl 77')
+  const repaired = await check()
+  t.notMatch(repaired, 'ttl 77')
+  t.equal(await check(), repaired)
+  await node.call('ip', 'link add outer up type bridge\nlink add uplink master outer type vxlan id 9 dstport 9')
+  t.match(await check(), 'iifname "outer" drop', 'a new device changes the rules that are wanted')
+})

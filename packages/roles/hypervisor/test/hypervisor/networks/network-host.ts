@@ -52,6 +52,7 @@ const calls = {
     execFileSync('nft', ['flush', 'ruleset'])
     await (await networks()).update(true)
   },
+  check: async () => await (await networks()).update(true),
   /** Forget everything, as a new process of the role does. */
   restart: async () => {
     present = null

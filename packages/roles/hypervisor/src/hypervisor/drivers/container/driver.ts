@@ -12,7 +12,7 @@ import type { Process } from '../../driver.ts'
 import { routesOf } from '../../networks/watch/routes.ts'
 import { cgroupUsage, limitSwap } from '../../os/cgroups.ts'
 import { MIB, unlessFull } from '../../os/files.ts'
-import { watchEntries } from '../../os/polled-files.ts'
+import { watchPath } from '../../os/polled-files.ts'
 import { exists, ownEntries } from '../../os/untrusted-paths.ts'
 import type { Driver, Guest, GuestPlace } from '../../own-driver.ts'
 import { fillAt } from '../../volumes/file-system.ts'
@@ -39,7 +39,7 @@ import { bundleOf, diskOf, rootOf, unpackedOf } from './paths.ts'
 import { endPause } from './pause.ts'
 import { exitFactOf, isFinished, mustWait, planRestart } from './restart.ts'
 import {
-  type Exit, forgetExit, forgetRun, isAlive, type RunRecord, readExit, readRun, THIS_BOOT, writeRun
+  type Exit, forgetExit, forgetRun, isAlive, type RunRecord, readExit, readRun, THIS_BOOT, watchRun, writeRun
 } from './run-record.ts'
 import {
   createContainer, executeInside, findContainer, hasMonitor, removeContainer, signalContainer, startContainer
@@ -181,8 +181,8 @@ function watchStatus (place: GuestPlace, { process, program }: Process): (() => 
   if (last === null || process !== 'running' || program?.young === true || isForClient(place)) return null
   const written = String(program?.writtenCopies ?? [])
   const tests = [
-    () => !isAlive(last) || hasLostOwner(last), () => String(writtenCopiesOf(place)) !== written,
-    watchEntries(bundleOf(place)), watchOutput(place), watchFill(rootOf(place)),
+    watchRun(place, last), () => hasLostOwner(last), () => String(writtenCopiesOf(place)) !== written,
+    watchPath(bundleOf(place)), watchOutput(place), watchFill(rootOf(place)),
     healthChecks.watchResult(place, program?.health)
   ]
   return () => tests.some(hasChanged => hasChanged())

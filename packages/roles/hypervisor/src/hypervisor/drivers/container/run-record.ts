@@ -1,11 +1,11 @@
 /** What is known about the last start of a container: a file beside it, and the exit code that conmon leaves. */
 
-import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { identityOf, replaceFileSync, statOf } from '@hivemind/system'
 import * as z from 'zod'
 import { programFacts, RESTART_POLICIES } from '../../../shared/run-options.ts'
-import { jsonReader } from '../../os/polled-files.ts'
+import { jsonReader, watchPath } from '../../os/polled-files.ts'
 import type { GuestPlace } from '../../own-driver.ts'
 import { bundleOf, containerIdOf } from './paths.ts'
 
@@ -94,6 +94,18 @@ export const readRun = (place: Place): RunRecord | null => readRecord(pathOf(pla
 /** The record describes a process, so it need not survive a power cut. */
 export const writeRun = (place: Place, run: RunRecord): void =>
   replaceFileSync(pathOf(place), JSON.stringify(run), { durable: false })
+
+/** One system call, where `isAlive` takes four. A process that has exited has no namespace, even as a zombie. */
+function mountNamespaceOf (pid: number): string | null {
+  try { return readlinkSync(`/proc/${pid}/ns/mnt`) } catch { return null }
+}
+
+/** @returns a test of whether the process has ended, or its record may have changed */
+export function watchRun (place: Place, run: RunRecord): () => boolean {
+  const [namespace, hasNewRecord] = [mountNamespaceOf(run.pid), watchPath(pathOf(place))]
+  const isKnown = namespace !== null && isAlive(run)
+  return () => hasNewRecord() || !((isKnown && mountNamespaceOf(run.pid) === namespace) || isAlive(run))
+}
 
 export interface Exit {
   readonly code: number
