@@ -5,15 +5,6 @@
  * a reload. An instance is first a candidate (`candidatesOf`), and gets traffic when it has passed its tests
  * (`poolsOf`).
  */
-import { hasLegacyManifest } from './compat.ts'
-import { targetPool } from './routes/groups.ts'
-
-/** What a node does with a TCP route. */
-export interface TcpRoutes {
-  readonly refusal: (route: Route) => string | null
-  readonly instancesOf: (route: Route) => readonly Instance[]
-}
-
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -23,7 +14,7 @@ import { SelfCheck } from '@hivemind/system'
 import { canonicalAddress } from '@hivemind/system/sockets'
 import { clusterMetrics, clusterProblems } from './clusters/monitoring.ts'
 import { OtherClusters } from './clusters/other-clusters.ts'
-import { ROUTE_FORMAT } from './compat.ts'
+import { hasLegacyManifest, ROUTE_FORMAT } from './compat.ts'
 import { addressOf, portOf } from './config.ts'
 import { CachePurge, purgePatterns } from './control/cache-purge.ts'
 import { askGeneration } from './control/client.ts'
@@ -58,7 +49,7 @@ import {
 import { Handshakes } from './program/handshakes.ts'
 import { probePorts } from './program/port-probes.ts'
 import { Upkeep } from './program/upkeep.ts'
-import { instancesOf, withGroups } from './routes/groups.ts'
+import { instancesOf, targetPool, withGroups } from './routes/groups.ts'
 import type { Instance, Pools } from './routes/instance.ts'
 import { uniqueKeyOf } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
@@ -78,6 +69,12 @@ const SEND_MS = 50
 const OBSERVED_MAX = 50
 /** The keys that one reconcile claims, so that thousands of writes do not delay changes of instances. */
 const CLAIMS_MAX = 20
+
+/** What a node does with a TCP route. */
+export interface TcpRoutes {
+  readonly refusal: (route: Route) => string | null
+  readonly instancesOf: (route: Route) => readonly Instance[]
+}
 
 export class WebProxy {
   readonly #instances = new InstanceSender()
@@ -358,6 +355,8 @@ export class WebProxy {
   async reportGroups (context: ProxyContext): Promise<void> {
     const [loaded, { view }] = [this.#loaded, context]
     if (loaded.length === 0) return this.#groups.withdraw(context)
+    const { sent, isConfirmed } = this.#instances
+    if (this.#groups.maySkip([view, this.#settings, sent, isConfirmed, this.tests.finished])) return
     this.#test(context)
     await this.send(context)
     if (!this.#instances.isConfirmed) return this.#groups.withdraw(context)

@@ -63,6 +63,7 @@ export class InstanceTests {
   readonly #running = new Set<string>()
   #waiting: Test[] = []
   #isSaved = true
+  #finished = 0
 
   constructor (measure: Measure = measureInstance) {
     this.#measure = measure
@@ -116,6 +117,9 @@ export class InstanceTests {
       })
     }
   }
+
+  /** How many tests have ended. */
+  get finished (): number { return this.#finished }
 
   /** Whether an instance waits for the end of its first test. */
   get isPending (): boolean {
@@ -188,6 +192,7 @@ export class InstanceTests {
       })
     )
     this.#running.delete(key)
+    this.#finished++
     this.#results.set(key, { ...result, round: instance.round, at: Date.now() })
     this.#isSaved = false
     return known === null && result.ms !== null

@@ -47,6 +47,18 @@ export class GroupReporter {
   #published = '{}'
   /** The routes of the last report, if nothing happened at them. */
   #idle: { readonly text: string, readonly untilMs: number } | null = null
+  #inputs: readonly unknown[] = []
+
+  /**
+   * Whether a report can be left out, because nothing happens at the routes.
+   *
+   * @param inputs - what the report is made from. They are compared with those of the last call, by `===`
+   */
+  maySkip (inputs: readonly unknown[]): boolean {
+    const before = this.#inputs
+    this.#inputs = inputs
+    return performance.now() < (this.#idle?.untilMs ?? 0) && inputs.every((input, index) => input === before[index])
+  }
 
   /** Withdraw all reports, so that no rollout relies on old ones while nginx does not answer. */
   withdraw (context: Pick<ProxyContext, 'publish'>): void {
