@@ -12,6 +12,7 @@ import { countConnections } from '@hivemind/system/sockets'
 import t from 'tap'
 import { announceReload } from '../../src/control/config-loader.ts'
 import { FILES } from '../../src/files.ts'
+import { GroupReporter } from '../../src/monitoring/group-reporter.ts'
 import { GroupWindows } from '../../src/monitoring/group-reports.ts'
 import { tcpWeights, withGroups } from '../../src/routes/groups.ts'
 import { endpointOf, type Instance } from '../../src/routes/instance.ts'
@@ -154,6 +155,19 @@ await t.test('a withdrawn instance finishes its open request, and can then stop'
     new Set(await repeat(10, async () => (await nginx.ask('plain', '/', { method: 'POST' })).status)),
     new Set([200])
   )
+})
+
+await t.test('reports are skipped only for a while, if nginx is idle and their inputs stay the same', async t => {
+  const [reporter, context] = [new GroupReporter(), { publish () {} }]
+  let nowMs = performance.now()
+  t.capture(performance, 'now', () => nowMs)
+  t.notOk(reporter.maySkip(['view']))
+  // Workers may still be writing the counts of earlier tests.
+  while (!reporter.maySkip(['view'])) await reporter.report(context, [])
+  t.notOk(reporter.maySkip(['next view']))
+  t.ok(reporter.maySkip(['next view']))
+  nowMs += 3_000
+  t.notOk(reporter.maySkip(['next view']))
 })
 
 await t.test('clients are asked to close their connections before a reload, and not after it', async t => {
