@@ -6,7 +6,7 @@ import type { View } from '../view.ts'
 import type { GuestWorker } from './guest-worker.ts'
 
 /** The longest pause. Snapshots take a fraction of a second, and if the disk hangs, the service matters more. */
-const PAUSE_SECONDS = 10
+export const PAUSE_SECONDS = 10
 
 export interface VolumeUser { readonly vm: Vm, readonly worker: GuestWorker }
 

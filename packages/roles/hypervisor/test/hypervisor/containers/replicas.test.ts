@@ -20,6 +20,7 @@ import {
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
+import { findProgram } from '@hivemind/system'
 import t from 'tap'
 import { until } from '../../../../../../test/support/until.ts'
 import { container } from '../../../src/hypervisor/drivers/container/driver.ts'
@@ -295,6 +296,19 @@ t.test('a shared volume grows for inodes, and the disk of a replica for bytes', 
   await until(() => ['many', 'writer'].every(id => Number((facts()[id] as GuestFact).sizeMiB) > 16))
   t.match(trace('runs'), canGrowMounted() ? /^x$/ : /^xxx+$/, 'it is restarted only where the kernel needs that')
   t.has(status('writer'), { restarts: 0, problem: '' })
+})
+
+t.test('a writer that is faster than a step of growth waits for it', { skip: !findProgram('mkfs.btrfs') }, async t => {
+  const { PATH } = process.env
+  const slow = `#!/bin/sh\nPATH='${PATH}'; [ "$1" = --set-capacity ] && mkdir "$0.once" && sleep 6; exec losetup "$@"`
+  writeFileSync(join(home, 'losetup'), slow, { mode: 0o755 })
+  process.env['PATH'] = `${home}:${PATH}`
+  t.teardown(() => { process.env['PATH'] = PATH })
+  // Only btrfs grows in use on every host.
+  put('fast', { ...volumeDefinition(384), backup: 'daily', grows: true, installed: true, install: 1 }, 'volume.fast')
+  await start('copier', { volumes: [{ name: 'fast', path: '/data' }] })
+  const write = 'for part in $(seq 55); do fallocate -l 20M /data/$part || exit; sleep 0.05; done; echo written'
+  t.equal(await inside('copier', write), 'written')
 })
 
 t.test('a node that returns deletes the replicas that were removed meanwhile, and keeps nothing', async t => {

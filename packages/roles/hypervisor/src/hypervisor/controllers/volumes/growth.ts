@@ -25,6 +25,7 @@ import { fillAt, growFileSystem, sizeMiBOf } from '../../volumes/file-system.ts'
 import { formatOf, formatOfMount } from '../../volumes/formats/recognize.ts'
 import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT, wastesSpace } from '../../volumes/growth.ts'
 import { deviceOf } from '../../volumes/mounts.ts'
+import { brakeDuring } from './growth-brake.ts'
 
 /** The shortest time between two checks. File systems with much free space are checked less often. */
 const POLL_MS = 100
@@ -211,7 +212,11 @@ export class GrowthWatch {
       if (deviceOf(file) === null || await planGrowth(file) === 0)
         return disk.points.some(point => this.#needsSpace(point)) ? retry('') : NO_PAUSE
       if (!formatOf(file).growsInUse()) await this.#takeOffline(disk, file)
-      await withFileLock(file, async () => await this.#grow(owner))
+      const step = withFileLock(file, async () => await this.#grow(owner))
+      await brakeDuring(step, disk.points, disk.users.flatMap(vm => {
+        const worker = this.#guests.get(vm.id)
+        return worker === undefined ? [] : { vm, worker }
+      }))
       return NO_PAUSE
     } catch (error) {
       return retry(error instanceof DisksBusyError ? '' : (error as Error).message)
