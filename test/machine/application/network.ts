@@ -36,4 +36,5 @@ export const tunnel: Part = async machine => {
     JSON.parse(await machine.run(`ip -json -details link show ${device}`))[0].linkinfo.info_kind,
     'wireguard'
   )
+  await machine.run('hivemind leave --yes --data-dir /srv/b --timeout 5m')
 }

@@ -12,6 +12,7 @@ import { checkConfined, confine, grantRights } from './apparmor.ts'
 import { checkLimits, disturbLimits } from './limits.ts'
 import { checkFirewall, tunnel } from './network.ts'
 import { checkServes, deploy, exec, importImage, type, writePage } from './shop.ts'
+import { fillWithSites } from './sites.ts'
 import { backUp, checkTrim, grow, restore } from './volumes.ts'
 
 const install: Part = async (machine, { debianPackage }) => {
@@ -53,6 +54,6 @@ export const application: Scenario = {
   parts: {
     install, image: importImage, deploy, firewall: checkFirewall, limits: checkLimits, backup: backUp, restore,
     growth: grow, systemd: disturbLimits, fstrim: checkTrim, apparmor: confine, rights: grantRights, reboot,
-    'power-cut': cutPower, tunnel
+    'power-cut': cutPower, tunnel, sites: fillWithSites
   }
 }

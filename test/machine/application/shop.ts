@@ -5,8 +5,9 @@ import { join } from 'node:path'
 import { runSystem } from '../../support/cleanup.ts'
 import { copyPackages } from '../../support/debian-root.ts'
 import { expectOk } from '../../support/fleet.ts'
+import { until } from '../../support/until.ts'
 import { ADDRESS } from '../harness/images.ts'
-import type { Machine } from '../harness/machine.ts'
+import { type Machine, PATIENCE_MS } from '../harness/machine.ts'
 import type { Part } from '../harness/scenario.ts'
 
 /** A program of the image, for whose path the node gets an AppArmor profile. */
@@ -22,6 +23,15 @@ export const apply = async (machine: Machine, file: string, ...words: readonly s
 /** Run a script in a replica. */
 export const exec = async (machine: Machine, script: string, app = 'shop', service = 'web'): Promise<string> =>
   await machine.hivemind('app', 'exec', app, service, '--', 'sh', '-ec', script)
+
+export async function removeWithData (machine: Machine, app: string, volumes: readonly string[]): Promise<void> {
+  await type(machine, `app remove ${app} --yes --wait 15m`)
+  for (const name of volumes.map(volume => `${app}_${volume}`)) {
+    await type(machine, `volume remove ${name} --yes`)
+    await until('the kept disk', async () => (await type(machine, 'vm disks')).includes(name), PATIENCE_MS)
+    await type(machine, `vm discard volume.${name} --name volume.${name}`)
+  }
+}
 
 export async function writePage (machine: Machine, text: string): Promise<void> {
   await exec(machine, `for volume in /data /files; do echo ${text} > $volume/page; sync $volume/page $volume; done`)

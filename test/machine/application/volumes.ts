@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Machine } from '../harness/machine.ts'
 import type { Part } from '../harness/scenario.ts'
-import { checkServes, exec, type, writePage } from './shop.ts'
+import { apply, checkServes, exec, removeWithData, type, writePage } from './shop.ts'
 
 export const backUp: Part = async machine => {
   await writePage(machine, 'saved')
@@ -24,7 +24,7 @@ export const restore: Part = async machine => {
 }
 
 /** Each volume begins small, and doubles when half is used. A restart of the replica would end the script. */
-export const grow: Part = async machine => {
+async function growVolumes (machine: Machine): Promise<void> {
   await exec(machine, `for step in /data:230M /files:600M; do
     cd \${step%:*}; before=$(stat -fc %b .); fallocate -l \${step#*:} first; sync -f .
     until [ $(stat -fc %b .) -gt $((before * 17 / 10)) ]; do sleep 1; done
@@ -33,6 +33,29 @@ export const grow: Part = async machine => {
   const list = await type(machine, 'volume list')
   assert.match(list, /^shop_data +\S+ +a +768\.0 MiB/m)
   assert.match(list, /^shop_files +\S+ +a +2\.0 GiB/m)
+}
+
+/** Each takes 900 MiB. Under emulation, dd reaches about 400 MB a second, and the loop imitates 900 MB a second. */
+const DD = 'dd if=/dev/zero of=large bs=1M count=900 conv=fsync'
+const FASTER = 'for n in $(seq 45); do dd if=/dev/zero of=$n bs=2M count=1; fallocate -l 20M $n; usleep 14000; done'
+/** A replica's own disk, a shared one, and a protected volume with its headroom. */
+const WRITERS = [['store', '/', 256, DD], ['web', '/', 256, FASTER], ['store', '/data', 1_024, DD]] as const
+
+/** Unlike the shop, a site has no limits that would slow its writer. */
+async function growUnderWriters (machine: Machine): Promise<void> {
+  await apply(machine, 'site.yaml', '-p', 'writer')
+  for (const [service, folder, firstMiB, write] of WRITERS) {
+    const script = `cd ${folder}; echo $(($(stat -fc '%b * %S' .) >> 20)); ${write}; cat /starts`
+    const [sizeMiB, ...starts] = (await exec(machine, script, 'writer', service)).split('\n')
+    assert.ok(Number(sizeMiB) <= firstMiB, `${service}:${folder} began with ${sizeMiB} MiB`)
+    assert.deepEqual(starts, ['started'])
+  }
+  await removeWithData(machine, 'writer', ['data'])
+}
+
+export const grow: Part = async machine => {
+  await growUnderWriters(machine)
+  await growVolumes(machine)
 }
 
 export async function checkTrim (machine: Machine): Promise<void> {

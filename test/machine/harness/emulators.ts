@@ -21,9 +21,12 @@ const PROBE_MS = 8_000
 
 const words = (text: string): string[] => text.trim().split(/\s+/)
 
-/** Debian's cloud kernel has NVMe and ext4 built in. QEMU ends when the guest reboots or panics. */
+/**
+ * Debian's cloud kernel has NVMe and ext4 built in. QEMU ends when the guest reboots or panics. The memory is for forty
+ * replicas, which count as 128 MiB each.
+ */
 const qemuWith = (image: Image, options: string, kernelOptions: string): string[] => [
-  ...words(`qemu-system-x86_64 -nodefaults -display none -serial stdio -no-reboot -m 2G ${options}
+  ...words(`qemu-system-x86_64 -nodefaults -display none -serial stdio -no-reboot -m 8G ${options}
     -drive file=disk.img,format=raw,if=none,id=disk,cache=unsafe,discard=unmap -device nvme,drive=disk,serial=1`),
   '-kernel', join(image.root, 'vmlinuz'), '-append', `${KERNEL_OPTIONS} ${kernelOptions}`
 ]

@@ -40,7 +40,7 @@ export function prepareImage (suite: Suite): Image {
     mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io --include=${packages} ${suite} "$0.new" &&
     chroot "$0.new" sh -ec '${UNPACK_KERNELS}'`)
   const folder = cached(`${suite}-disk`, `mkdir -p "$0.new/mount" && cd "$0.new" &&
-    mkfs.ext4 -q -E lazy_journal_init=1 -d '${root}' disk.img 24G && mount -o loop disk.img mount &&
+    mkfs.ext4 -q -E lazy_journal_init=1 -d '${root}' disk.img 38G && mount -o loop disk.img mount &&
     ssh-keygen -q -t ed25519 -N '' -f key && install -D key.pub mount/root/.ssh/authorized_keys &&
     chroot mount sh -ec '${CONFIGURE}' && umount mount`)
   return { disk: join(folder, 'disk.img'), key: join(folder, 'key'), root }
