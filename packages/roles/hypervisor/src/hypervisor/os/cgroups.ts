@@ -73,6 +73,9 @@ export const identityOf = (group: string): number | undefined =>
 export const countKills = (group: string): number =>
   Number(/^oom_kill (\d+)/m.exec(read(group, isVersion2() ? 'memory.events' : 'memory.oom_control'))?.[1] ?? 0)
 
+/** The same for all groups; see proc_vmstat(5). Without that counter it is NaN, and so never seems to stand still. */
+export const countAllKills = (): number => numberIn('/proc/vmstat', /^oom_kill (\d+)/m)
+
 export const isFrozen = (group: string): boolean => isVersion2()
   ? /^frozen 1/m.test(read(group, 'cgroup.events'))
   : readOrEmpty(join(CGROUPS, 'freezer', group, 'freezer.state')) === 'FROZEN\n'

@@ -19,7 +19,6 @@ import { rootOf } from '../../drivers/container/paths.ts'
 import type { Guests } from '../../guests/guests.ts'
 import type { NodeServices, VolumeFinder } from '../../guests/services.ts'
 import { withFileLock } from '../../os/file-lock.ts'
-import { writtenMiB } from '../../os/kernel-counters.ts'
 import { growthProblem, oversizedDiskProblem } from '../../problems.ts'
 import { fillAt, growFileSystem, sizeMiBOf } from '../../volumes/file-system.ts'
 import { formatOf, formatOfMount } from '../../volumes/formats/recognize.ts'
@@ -36,11 +35,6 @@ const POLL_MS = 100
 const SLACK_MS_MAX = 400
 /** The fastest writer that the checks keep up with: 2 GiB a second. */
 const MIB_A_MS = 2
-/**
- * Until the node has written this much, only the file systems with less slack than this are checked early. They cannot
- * wait for writes, because fallocate(2) takes space without any.
- */
-const QUIET = { writtenMiB: 4, slackMs: 32 } as const
 /** The pause after an attempt that brought no growth. An attempt that has cost a restart is rarely repeated. */
 export const RETRY_MS = { usual: 2_000, afterRestart: 3_600_000 } as const
 /** The time for unmounting, in addition to the time that the replicas have to shut down. */
@@ -57,14 +51,6 @@ interface Disk {
 interface Attempt { readonly retryAtMs: number, readonly failure: string }
 
 const NO_PAUSE: Attempt = { retryAtMs: 0, failure: '' }
-
-/** What the last check of all disks has found, and when the next one is due at the latest. */
-interface Survey {
-  readonly dueMs: number
-  readonly writtenMiB: number
-  readonly leastSlackMs: number
-  readonly tight: readonly Disk[]
-}
 
 type Node = VolumeFinder & Pick<NodeServices, 'self' | 'storage' | 'shutdownMs' | 'log'>
 
@@ -94,7 +80,8 @@ export class GrowthWatch {
   /** Owners of the file systems that must be unmounted now. */
   readonly #offline = new Set<Vm>()
   #timer: NodeJS.Timeout | undefined
-  #survey: Survey | undefined
+  /** When each disk must be checked again at the latest. */
+  readonly #dueMs = new WeakMap<Disk, number>()
 
   constructor (node: Node, guests: Pick<Guests, 'get' | 'directoryOf'>, signal: AbortSignal) {
     this.#node = node
@@ -112,7 +99,6 @@ export class GrowthWatch {
       return [owner.id, { owner, users, points }]
     }))
     for (const key of this.#attempts.keys()) if (this.#disksWith(key).length === 0) this.#attempts.delete(key)
-    this.#survey = undefined
     this.#poll()
   }
 
@@ -158,27 +144,19 @@ export class GrowthWatch {
     return [...this.#disks.values()].filter(({ owner }) => this.#keyOf(owner) === key)
   }
 
-  #poll (): void {
+  /** A disk is left out only if it can wait for another pause like the last, so that all share their wake-ups. */
+  #poll (lastPauseMs = 0): void {
     clearTimeout(this.#timer)
     if (this.#signal.aborted || this.#disks.size === 0) return
-    let survey = this.#survey
-    const isQuiet = ({ dueMs, writtenMiB: before }: Survey): boolean =>
-      performance.now() + POLL_MS / 2 < dueMs && writtenMiB() - before < QUIET.writtenMiB
-    if (survey !== undefined && isQuiet(survey)) for (const disk of survey.tight) this.#check(disk)
-    else survey = this.#checkAll()
-    this.#survey = survey
-    const pauseMs = Math.min(survey.leastSlackMs + POLL_MS, survey.dueMs - performance.now())
-    this.#timer = setTimeout(() => this.#poll(), Math.max(1, Math.round(pauseMs))).unref()
-  }
-
-  #checkAll (): Survey {
-    const written = writtenMiB()
-    const checked = [...this.#disks.values()].map(disk => ({ disk, slackMs: this.#check(disk) }))
-    return {
-      dueMs: performance.now() + SLACK_MS_MAX + POLL_MS, writtenMiB: written,
-      leastSlackMs: Math.min(...checked.map(({ slackMs }) => slackMs)),
-      tight: checked.filter(({ slackMs }) => slackMs < QUIET.slackMs).map(({ disk }) => disk)
+    const nowMs = Math.round(performance.now())
+    let pauseMs = Infinity
+    for (const disk of this.#disks.values()) {
+      let leftMs = (this.#dueMs.get(disk) ?? 0) - nowMs
+      if (leftMs < lastPauseMs) leftMs = Math.min(this.#check(disk), SLACK_MS_MAX) + POLL_MS
+      this.#dueMs.set(disk, nowMs + leftMs)
+      pauseMs = Math.min(pauseMs, leftMs)
     }
+    this.#timer = setTimeout(() => this.#poll(pauseMs), pauseMs).unref()
   }
 
   /** Begin to enlarge a disk if that is due. @returns its slack */
