@@ -178,7 +178,7 @@ t.test('pages', { skip: NO_BROWSER }, async t => {
     await drawn('dialog [type=submit][aria-disabled=false]')
     t.same(await violationsInBothThemes(page), [])
     await page.keyboard.press('Enter')
-    await page.getByRole('button', { name: 'Enable' }).waitFor()
+    await page.getByRole('button', { name: 'Enable', exact: true }).waitFor()
     const { item } = await agent.client.call('resource-show', { params: { name: 'user/user-4711' } })
     t.match(item.definition, { enabled: false, reason: "she's left" })
   })
