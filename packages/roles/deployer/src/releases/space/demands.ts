@@ -103,7 +103,7 @@ export const sizeMiBOf = (row: ResourceRow, snapshot: Snapshot): number => Math.
   diskFact.parse(snapshot.factOf(row)).sizeMiB,
   ...listOf<{ readonly sizeMiB: number }>(row.definition['disks']).map(({ sizeMiB }) => sizeMiB))
 
-/** The space that a volume reserves on its node, with the room for its snapshots. */
+/** The space that a volume reserves on its node, with the headroom for its snapshots. */
 export function fileMiBOf (row: ResourceRow, snapshot: Snapshot): number {
   const sizeMiB = sizeMiBOf(row, snapshot)
   return diskFact.parse(snapshot.factOf(row)).isProtected ? protectedFileMiB(sizeMiB) : sizeMiB
