@@ -19,12 +19,12 @@ const words = text => text.trim().split(/\s+/)
  *   nftables, mount, e2fsprogs and btrfs-progs (volumes), restic (backups), bzip2 (layers of images), openssl,
  *   tini (`init: true`), apparmor (the profile of containers).
  * - Other parties: pebble (a certificate authority), busybox-static (an application), buildah (its image), curl,
- *   util-linux-extra (fincore).
+ *   util-linux-extra (fincore), knot (a secondary name server), tinyproxy.
  */
 export const QUICK_PACKAGES = words(`
   nginx libnginx-mod-http-lua libnginx-mod-stream lua-cjson openssh-client openssh-server runc conmon dnsmasq-base
   wireguard-go wireguard-tools iproute2 nftables mount e2fsprogs btrfs-progs restic bzip2 openssl tini apparmor
-  pebble busybox-static buildah curl util-linux-extra
+  pebble busybox-static buildah curl util-linux-extra knot tinyproxy-bin
 `)
 
 /**
@@ -33,7 +33,7 @@ export const QUICK_PACKAGES = words(`
  * - Virtual machines: qemu, ovmf, genisoimage, and a kernel.
  * - Workloads: postgresql, mariadb, python3-django with gunicorn and haproxy, python3-grpcio, ruby-sinatra with puma,
  *   and their database drivers.
- * - Other parties: knot (a secondary name server), unbound (a resolver), prometheus, docker-registry, tinyproxy.
+ * - Other parties: unbound (a resolver), prometheus, docker-registry.
  * - Clients and tools: ansible-core, skopeo, chromium, iputils-ping, knot-dnsutils, tcpdump, bind9-dnsutils and jq
  *   (examples of the manual), fish and zsh (completion scripts).
  * - Faults: xfsprogs (power cuts, full disks), faketime and gcc (wrong clocks), strace (failing syncs).
@@ -43,7 +43,7 @@ export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
   qemu-system-x86 qemu-utils ovmf genisoimage
   postgresql mariadb-server-core mariadb-client-core
   python3-django gunicorn haproxy python3-grpcio python3-psycopg2 ruby-sinatra ruby-sqlite3 puma
-  knot unbound prometheus docker-registry tinyproxy-bin
+  unbound prometheus docker-registry
   ansible-core skopeo chromium iputils-ping knot-dnsutils tcpdump bind9-dnsutils jq fish zsh
   xfsprogs faketime gcc libc6-dev strace
   mmdebstrap systemd-container
