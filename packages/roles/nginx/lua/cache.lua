@@ -113,13 +113,29 @@ function M.let_go()
   return true
 end
 
+--- @param hidden names of headers that the route hides
+-- @return the directives of all headers for CDNs as one text, and whether one of these headers is hidden
+local function read_targeted(hidden)
+  local lines, is_hidden = {}, false
+  for name, value in pairs(ngx.resp.get_headers(0)) do
+    if rules.is_targeted(name) then lines[#lines + 1] = rules.joined(value, ',') end
+  end
+  for name in hidden:gmatch('%S+') do
+    local line = rules.is_targeted(name) and var['upstream_http_' .. name:gsub('-', '_')]
+    if line then lines[#lines + 1], is_hidden = line, true end
+  end
+  return table.concat(lines, ','):lower(), is_hidden
+end
+
 --- The head of the answer of the instance. Of a header that the route hides, only the first line is known.
-local function read_answer()
+local function read_answer(hidden)
   local header = ngx.header
   local vary = rules.joined(header['Vary'], ';')
+  local targeted, hides_targeted = read_targeted(hidden)
   return {
     status = tonumber(var.upstream_status:match('%d+$')),
     control = (rules.joined(header['Cache-Control'], ',') or var.upstream_http_cache_control or ''):lower(),
+    targeted = targeted, hides_targeted = hides_targeted,
     vary = (vary or var.upstream_http_vary or ''):lower(), hides_vary = not vary and var.upstream_http_vary ~= nil,
     age = var.upstream_http_age, date = var.upstream_http_date, expires = var.upstream_http_expires,
     accel_expires = var.upstream_http_x_accel_expires, sets_cookie = var.upstream_http_set_cookie ~= nil
@@ -132,8 +148,8 @@ local function is_arriving(entry)
 end
 
 --- Lets nginx keep the answer of an instance, if it may.
-local function store(request)
-  local answer, entry = read_answer(), request.entry
+local function store(request, hidden)
+  local answer, entry = read_answer(hidden), request.entry
   if CONDITIONAL[answer.status] or ngx.status == 412 then return end
   local terms = rules.terms(answer, request, ngx.now())
   local has_file, is_unchanged = index.compare(request.key, entry)
@@ -189,12 +205,13 @@ local function reuse(request, status)
 end
 
 --- header_filter_by_lua: called before nginx keeps or sends an answer.
-function M.filter()
+-- @param hidden names of headers that the route hides
+function M.filter(hidden)
   local request, changed_url = ngx.ctx.cache, ngx.ctx.changed_url
   if changed_url and var.upstream_status and ngx.status < 400 then index.forget_url(changed_url) end -- RFC 9111 4.4
   local status = request and var.upstream_cache_status
   if not status then return end
-  if FROM_INSTANCE[status] then store(request) else reuse(request, status) end
+  if FROM_INSTANCE[status] then store(request, hidden) else reuse(request, status) end
 end
 
 --- log_by_lua: called at the end of each request.

@@ -4,6 +4,8 @@
 -- CDNs, and headers that `--request-header` replaces, unless a directive uses a variable.
 -- An answer that arrived with an `Age` is not served stale for that many seconds after it expires. After a 304, an
 -- answer is fresh again with its old headers.
+--
+-- Headers that are targeted at CDNs (RFC 9213) only restrict. What they allow may rely on a CDN's own keys and purges.
 
 local M = {}
 
@@ -22,8 +24,16 @@ local BY_FORM = [[^(?:(?:accept[a-z-]*|origin)[,;\s]*)*+$]]
 --- No later request is known to match: the instance gets these headers from nginx, and not from the client.
 local BY_UNKNOWN = [[\*|x-forwarded-for|x-real-ip|x-request-id]]
 
+--- The last of these directives belongs to `Edge-Control`.
+local FORBIDDING = 'private|no-store|no-cache|bypass-cache'
+
 --- Answers that are kept for the time of the route if they name none.
 local KEPT_BY_DEFAULT = { [200] = true, [203] = true, [301] = true, [308] = true }
+
+--- Whether a header, named in lower case, instructs shared caches only.
+function M.is_targeted(name)
+  return name:find('%-cache%-control$') ~= nil or name == 'surrogate-control' or name == 'edge-control'
+end
 
 --- All lines of a header as one text; nil for none.
 function M.joined(lines, separator)
@@ -79,9 +89,22 @@ local function lifetimes(answer, directives, route_seconds, now)
   return lifetime, lifetime
 end
 
+--- The shortest lifetime in the targeted headers. A unit, as in Akamai's `cache-maxage=5m`, is taken for seconds.
+local function targeted_lifetime(answer)
+  local shortest = math.huge
+  for seconds in answer.targeted:gmatch('max%-?age%s*=[%s"]*(%d*)') do
+    shortest = math.min(shortest, tonumber(seconds) or 0)
+  end
+  return shortest
+end
+
+local function forbids_stale(directives)
+  return (directives['must-revalidate'] or directives['proxy-revalidate'] or directives['s-maxage']) ~= nil
+end
+
 --- Whether the answer to a request that may be that of a person is one for everybody, as in RFC 9111 3.5.
 local function is_public(answer, directives)
-  return (directives.public or directives['s-maxage']) and not answer.hides_vary and
+  return (directives.public or directives['s-maxage']) and not answer.hides_vary and not answer.hides_targeted and
     ngx.re.find(answer.vary, BY_FORM, 'jo')
 end
 
@@ -95,13 +118,12 @@ local function matched_headers(answer, directives)
 end
 
 local function is_forbidden(answer)
-  local control = answer.control
-  return answer.sets_cookie or control:find('private', 1, true) or control:find('no-store', 1, true) or
-    control:find('no-cache', 1, true) or ngx.re.find(answer.vary, BY_UNKNOWN, 'jo')
+  local control = answer.control .. ',' .. answer.targeted
+  return answer.sets_cookie or ngx.re.find(control, FORBIDDING, 'jo') or ngx.re.find(answer.vary, BY_UNKNOWN, 'jo')
 end
 
 --- The terms on which an answer is kept, as `cache_index` has them; nil if it is not.
--- @param answer its status and headers, `control` and `vary` in lower case
+-- @param answer its status and headers, `control`, `targeted` and `vary` in lower case
 -- @param request its `headers`, whether its target `ignores_cookies`, and the `seconds` of its route
 function M.terms(answer, request, now)
   local directives = directives_of(answer.control)
@@ -110,8 +132,9 @@ function M.terms(answer, request, now)
   if not is_shared then return nil end
   local age = whole_number((answer.age or ''):match('^[^,%s]*')) or 0
   local lifetime, longest = lifetimes(answer, directives, request.seconds, math.floor(now))
+  lifetime = math.min(lifetime, targeted_lifetime(answer))
   if lifetime <= age then return nil end
-  local is_strict = (directives['must-revalidate'] or directives['proxy-revalidate'] or directives['s-maxage']) ~= nil
+  local is_strict = forbids_stale(directives) or forbids_stale(directives_of(answer.targeted))
   return { received = now, age = age, fresh = lifetime - age, held = longest, is_strict = is_strict }
 end
 

@@ -2,19 +2,25 @@
 import { createHash } from 'node:crypto'
 import { cacheSeconds, type RouteDefinition } from '@hivemind/contracts'
 import type { Directive } from '../routes/directive.ts'
+import { headerLines } from '../routes/headers.ts'
 
-interface CachedRoute extends Readonly<Pick<RouteDefinition, 'path' | 'to' | 'cache' | 'requestHeaders'>> {
+type CacheField = 'path' | 'to' | 'cache' | 'requestHeaders' | 'responseHeaders'
+
+interface CachedRoute extends Readonly<Pick<RouteDefinition, CacheField>> {
   readonly id: string
   readonly directives: readonly Directive[]
 }
+
+/** The cache outlives an upgrade. Raise this when `lua/cache_rules.lua` forbids answers that it has kept before. */
+const RULES_VERSION = 2
 
 /** The Lua call that looks a request up in the cache; empty for a route without a cache. */
 export function cacheCheck ({ id, path, to, cache, requestHeaders = [], directives }: CachedRoute): string {
   const seconds = cacheSeconds(cache)
   if (seconds === 0) return ''
   // The digest covers every setting that changes the request or the lifetime, so such a change invalidates the cache.
-  const digest = createHash('sha256').update(JSON.stringify([id, path, to, seconds, requestHeaders, directives]))
-    .digest('hex').slice(0, 16)
+  const settings = [RULES_VERSION, id, path, to, seconds, requestHeaders, directives]
+  const digest = createHash('sha256').update(JSON.stringify(settings)).digest('hex').slice(0, 16)
   // Headers that the route replaces cannot affect the answer, unless a variable in a directive passes them on.
   const replaced = directives.flat().some(word => word.includes('$')) ? []
     : requestHeaders.flatMap(header => /^\s*([\w-]+)/.exec(header)?.[1]?.toLowerCase() ?? [])
@@ -23,8 +29,13 @@ export function cacheCheck ({ id, path, to, cache, requestHeaders = [], directiv
 }
 
 /** The Lua call that decides from the headers of an answer whether it is cached; empty for a route without a cache. */
-export const cacheFilter = ({ cache }: Pick<CachedRoute, 'cache'>): string =>
-  cacheSeconds(cache) === 0 ? '' : "require('cache').filter()"
+export const cacheFilter = (route: CachedRoute): string =>
+  cacheSeconds(route.cache) === 0 ? '' : `require('cache').filter('${hiddenControls(route).join(' ')}')`
+
+/** Lua cannot list the headers that a route hides, so it gets the names of those that may be meant for caches. */
+const hiddenControls = (route: CachedRoute): readonly string[] => [...headerLines(route), ...route.directives]
+  .filter(([directive, name = '']) => directive === 'proxy_hide_header' && /^[\w-]+-control$/i.test(name))
+  .map(([, name = '']) => name.toLowerCase())
 
 /** Directives for the location of a route. nginx reads and writes no file unless `lua/cache.lua` lets it. */
 export function cacheDirectives ({ cache }: Pick<CachedRoute, 'cache'>): ReadonlyArray<Directive | string> {

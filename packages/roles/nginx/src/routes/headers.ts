@@ -75,7 +75,7 @@ export function headerLines ({ requestHeaders = [], responseHeaders = [], hsts =
  * These headers describe the application's content, so error pages omit them. A cache would keep the error otherwise.
  */
 const NOT_ON_ERRORS =
-  /^((.+-)?cache-control|surrogate-control|expires|etag|retry-after|content-(type|encoding|disposition))$/i
+  /^((.+-)?cache-control|(surrogate|edge)-control|expires|etag|retry-after|content-(type|encoding|disposition))$/i
 
 /** The headers of a route that the balancer's own errors have too, so that a front end can read these (CORS). */
 export function errorHeaders (route: Headers & { readonly directives: readonly Directive[] }): readonly Directive[] {
