@@ -73,7 +73,8 @@ const WAITING: readonly string[] = [
     hypervisor/standbys/forged-streams hypervisor/guests/rest`),
   ...inPackage('role-backup', 'store'),
   ...inPackage('role-nginx', `balancing/slow-paths balancing/slow-path-rules balancing/bad-instances
-    replay/calibration clusters/clusters balancing/ejection balancing/groups shadow/shadows proxying/websockets`)
+    replay/calibration clusters/clusters balancing/ejection balancing/groups shadow/shadows proxying/websockets
+    proxying/logins`)
 ]
 
 export const LONG_IN_PACKAGES: readonly string[] = [...WAITING, ...COMPUTING, ...WITH_MORE_PROGRAMS]

@@ -10,8 +10,8 @@ import { clusterProblems } from '../../packages/roles/nginx/src/clusters/monitor
 import { TargetGuard } from '../../packages/roles/nginx/src/instances/target-guard.ts'
 import { redirectLoopProblem } from '../../packages/roles/nginx/src/monitoring/redirect-loop.ts'
 import {
-  idleShadowProblem, notAnsweringProblem, notListeningProblem, outdatedProblem, proxyProblems, type RouteStatus,
-  routeProblem
+  costlyHashProblem, idleShadowProblem, notAnsweringProblem, notListeningProblem, outdatedProblem, proxyProblems,
+  type RouteStatus, routeProblem
 } from '../../packages/roles/nginx/src/problems.ts'
 import { instanceAt } from '../../packages/roles/nginx/src/routes/instance.ts'
 import { route } from '../../packages/roles/nginx/test/nginx.ts'
@@ -66,6 +66,10 @@ const NGINX = casesOf('nginx', [
   {
     raises: ['redirect-loop'], values: { NETWORKS: '192.0.2.0/24' },
     compute: () => [redirectLoopProblem({ host: 'shop.test', proxy: '192.0.2.1' })]
+  },
+  {
+    raises: ['costly-hash'], values: { FILE: 'good.token' },
+    compute: () => [costlyHashProblem({ secret: 'nginx.staff', route: 'late.test', costly: 1, locked: 1 })]
   },
   { raises: ['not-listening'], compute: () => [notListeningProblem('another program has its port')] },
   { raises: ['not-answering'], compute: () => [notAnsweringProblem('its workers hang')] },

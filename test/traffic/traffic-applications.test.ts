@@ -171,6 +171,23 @@ t.test('applications behind routes', { skip }, async t => {
     await answer(403, 'admin.test', ann)
   })
 
+  await t.test('a costly hash is refused for a new password, and is a problem in a secret that is in use', async t => {
+    const file = join(fleet.directory, 'team.txt')
+    const setRounds = async (rounds: number): Promise<void> => {
+      writeFileSync(file, `ann:${execFileSync('openssl', ['passwd', '-6', '-salt', `rounds=${rounds}$salt`, 'open'])}`)
+      await hivemind(`secret set nginx.team --roles nginx --file ${file}`)
+    }
+    const add = `route add team.test --to ${to} --auth nginx.team`
+    await setRounds(50_001)
+    t.match((await fleet.run('a', add.split(' '))).stderr, /user number 1 is so costly/)
+    await setRounds(50_000)
+    await hivemind(add)
+    await setRounds(50_001)
+    t.match(await hasProblem('costly-hash'), { object: 'route/team.test', cause: /1 can log in only slowly/ })
+    await hivemind('route change team.test --compress on')
+    await answer(200, 'team.test', { authorization: `Basic ${btoa('ann:open')}` })
+  })
+
   await t.test('a removed secret and an ejected instance are problems', async t => {
     const broken = await serve((_, answer) => answer.writeHead(500).end())
     await hivemind(`route add flaky.test --to ${to},http://127.0.0.1:${broken.port}`)

@@ -12,6 +12,7 @@ import { heldPools } from './routes/groups.ts'
 import type { Instance } from './routes/instance.ts'
 import type { Route } from './routes/route.ts'
 import { isProxied } from './routes/target.ts'
+import type { CostlyHashes } from './secrets/user-files.ts'
 import type { Offer } from './selection/offers.ts'
 import type { InvalidRoute } from './view.ts'
 
@@ -87,6 +88,9 @@ export const proxyProblems = (
 
 export const offerProblems = (refused: readonly Offer[], isUpgrading: boolean): readonly Problem[] =>
   refused.map(offer => problem('target-refused', `service/${offer.service}`, { offer, isUpgrading }))
+
+export const costlyHashProblem = (found: CostlyHashes): Problem =>
+  problem('costly-hash', `route/${found.route}`, found)
 
 export const idleShadowProblem = (name: string, why: string): Problem =>
   problem('shadow-idle', `shadow/${name}`, { name, why })

@@ -44,7 +44,8 @@ import { renderConfig, type Settings } from './nginx/config-text.ts'
 import { prepareDirectory, removeOldLua } from './nginx/directory.ts'
 import { routesWithBodies } from './nginx/location.ts'
 import {
-  notAnsweringProblem, notListeningProblem, offerProblems, outdatedProblem, type ProxyStatus, proxyProblems
+  costlyHashProblem, notAnsweringProblem, notListeningProblem, offerProblems, outdatedProblem, type ProxyStatus,
+  proxyProblems
 } from './problems.ts'
 import { Handshakes } from './program/handshakes.ts'
 import { probePorts } from './program/port-probes.ts'
@@ -55,7 +56,7 @@ import { uniqueKeyOf } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
 import { BucketKeySender } from './secrets/bucket-keys.ts'
 import { Https } from './secrets/https.ts'
-import { writeUserFiles } from './secrets/user-files.ts'
+import { findCostlyHashes, writeUserFiles } from './secrets/user-files.ts'
 import { BALANCER_TAG } from './selection/offers.ts'
 import type { InvalidRoute, ProxyContext, View } from './view.ts'
 
@@ -98,6 +99,7 @@ export class WebProxy {
   readonly #monitor = new RouteMonitor()
   #bucketProblem = ''
   #authProblems: ReadonlyMap<string, string> = new Map()
+  #hashProblems: readonly Problem[] = []
   readonly #groups = new GroupReporter()
   /** The versions of routes with groups in the configuration that nginx has. */
   #loaded: View['grouped'] = []
@@ -124,6 +126,7 @@ export class WebProxy {
     await this.send(context)
     this.#test(context)
     this.#authProblems = await writeUserFiles(context)
+    this.#hashProblems = findCostlyHashes(view).map(costlyHashProblem)
     const lookups = this.#servers.refresh(view, false).then(async () => await this.send(context))
     const timer = setInterval(() => void this.send(context).catch(() => {}), SEND_MS)
     try {
@@ -280,6 +283,7 @@ export class WebProxy {
     const status = this.status(view)
     return [
       ...proxyProblems(status), ...await this.#programProblems(view), ...this.#handshakes.problems,
+      ...this.#hashProblems,
       ...this.#check.failure === '' ? await redirectLoopProblems(config.trustedProxies) : [],
       ...offerProblems(view.refusedOffers, hasLegacyManifest(view.targetRule)),
       ...clusterProblems(status.routes, this.clusters.problem)

@@ -62,7 +62,7 @@ import { changeApp, commitOrder, conflictMessage, type OrderContext, REFUSALS_MA
 import { type Preview, previewNotes } from './previews.ts'
 import { readPrivateParts, SecretNames } from './private-parts.ts'
 import { Takeover } from './takeover.ts'
-import { returningUsers, usersRefusals } from './user-secrets.ts'
+import { newHashRefusals, returningUsers, usersRefusals } from './user-secrets.ts'
 
 /** How a release is tried. */
 export interface Terms { readonly canaryPercent?: number | undefined, readonly shadow?: ShadowOrder | undefined }
@@ -172,8 +172,8 @@ export async function orderRelease (
     ...changed && version !== undefined && version !== (app?.version ?? 0) ? [conflictMessage(head.app)] : [],
     ...takeover.refusals(draft), ...draft.changed ? draftRefusals(request, draft, takeover, inventory, context) : [],
     ...draft.changed ? sizeRefusals(writes.release, writes.revisions, inventory, context.caller) : [],
-    ...draft.changed && shadow !== undefined ? shadowRefusals(shadow, draft, application, context) : [],
-    ...mayChange ? diskRefusals(request, draft, context) : []
+    ...mayChange ? diskRefusals(request, draft, context) : [],
+    ...mayChange ? newHashRefusals(head.origin, draft.services, present, parts) : []
   ]
   const routes = forecastAccess(fields, takeover.routed, refusals.length > 0 ? withRoutesIn(scope, view) : view)
   const warnings = [
@@ -249,26 +249,29 @@ const MESSAGE_MAX = 200
 const authorshipOf = ({ caller: { author, reason } }: OrderContext): Pick<Release, 'author' | 'message'> =>
   ({ author, ...reason && { message: reason.slice(0, MESSAGE_MAX).toWellFormed() } })
 
-const draftRefusals = (
-  { app, shadow }: ReleaseRequest, draft: Draft, takeover: Takeover, inventory: Inventory,
-  { view, dryRun, caller }: OrderContext
-): string[] => [
-  ...imageRefusals(app, draft.services, inventory, dryRun),
-  ...new Snapshot(view).restoresOf(app)
-    .map(({ promotion }) => promotion !== undefined
-      ? `a standby of ${app} is being promoted: wait for that`
-      : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`),
-  ...networkShareRefusals(app, draft.services, shadow !== undefined, new Snapshot(view), caller),
-  ...imageVolumeRefusals(draft),
-  ...sharedDatabaseRefusals(draft, presentServices(inventory.applications.get(app)), inventory),
-  ...scheduleRefusals(draft.schedules, view),
-  ...jobRefusals(draft.services, view),
-  ...usersRefusals(draft.services, view),
-  ...exposureRefusals(exposuresOf(draft.services)),
-  ...scaleRefusals(draft.services.map(({ change }) => change), draft.scale),
-  ...clashesOf(view, app, scaledServices(draft), [...takeover.routes, ...takeover.ceded]),
-  ...tunnelRefusals(app, draft.services, new Snapshot(view))
-]
+function draftRefusals (
+  { app, shadow }: ReleaseRequest, draft: Draft, takeover: Takeover, inventory: Inventory, context: OrderContext
+): string[] {
+  const { view, dryRun, caller } = context
+  return [
+    ...imageRefusals(app, draft.services, inventory, dryRun),
+    ...new Snapshot(view).restoresOf(app)
+      .map(({ promotion }) => promotion !== undefined
+        ? `a standby of ${app} is being promoted: wait for that`
+        : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`),
+    ...networkShareRefusals(app, draft.services, shadow !== undefined, new Snapshot(view), caller),
+    ...imageVolumeRefusals(draft),
+    ...sharedDatabaseRefusals(draft, presentServices(inventory.applications.get(app)), inventory),
+    ...scheduleRefusals(draft.schedules, view),
+    ...jobRefusals(draft.services, view),
+    ...usersRefusals(draft.services, view),
+    ...exposureRefusals(exposuresOf(draft.services)),
+    ...scaleRefusals(draft.services.map(({ change }) => change), draft.scale),
+    ...clashesOf(view, app, scaledServices(draft), [...takeover.routes, ...takeover.ceded]),
+    ...tunnelRefusals(app, draft.services, new Snapshot(view)),
+    ...shadow === undefined ? [] : shadowRefusals(shadow, draft, inventory.applications.get(app), context)
+  ]
+}
 
 const scaledServices = ({ services }: Draft) => services.map(one => withReplicas(one, one.change.replicas))
 

@@ -3,6 +3,7 @@ import { type Plan, ROUTE_ACCESS, RUNTIME_OPTIONS } from '@hivemind/contracts'
 import { defineAsk, type Role } from '@hivemind/role'
 import t from 'tap'
 import * as z from 'zod'
+import { REVISION } from '../../src/kinds.ts'
 import type { OrderContext } from '../../src/orders/order.ts'
 import { UserSecrets } from '../../src/orders/user-secrets.ts'
 import { usersSecretName } from '../../src/state/names.ts'
@@ -64,4 +65,28 @@ t.test('a rollback says that it brings earlier users back', async t => {
     deployer.end('succeeded')
   }
   t.match((await deployer.order('rollback')).announcements, [/^restores the earlier users and passwords of a.test/])
+})
+
+const costlyLine = (user: string): string => `${user}:$2y$12$${user.padEnd(53, 'x')}\n`
+
+t.test('a new costly hash is refused, and changes nothing', async t => {
+  const deployer = upgraded()
+  await t.rejects(apply(deployer, lineOf('ann') + costlyLine('bob')), /staff of auth: .*user number 2 .*bcrypt cost 10/)
+  t.strictSame(deployer.names(REVISION.name), [])
+})
+
+t.test('a stored costly hash can be applied again and rolled back to, but admits no second one', async t => {
+  const deployer = upgraded()
+  await apply(deployer, lineOf('ann'))
+  deployer.end('succeeded')
+  // Release 0.1.5 stored hashes of any cost.
+  const { secret } = REVISION.schema.parse(deployer.rows(REVISION.name)[0]?.definition)
+  deployer.role.setSecret(secret, JSON.stringify({ environment: {}, secrets: { staff: btoa(costlyLine('ann')) } }))
+
+  await t.rejects(apply(deployer, costlyLine('ann') + costlyLine('bob')), /user number 2 is so costly/)
+  for (const users of [costlyLine('ann') + lineOf('bob'), lineOf('bob')]) {
+    t.ok((await apply(deployer, users)).changed)
+    deployer.end('succeeded')
+  }
+  t.ok((await deployer.order('rollback')).changed)
 })

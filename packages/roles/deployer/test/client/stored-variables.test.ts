@@ -6,7 +6,9 @@
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { openProject, type Project } from '@hivemind/compose'
-import { type Plan, privatePart, RUNTIME_OPTIONS, type StoredVariable } from '@hivemind/contracts'
+import {
+  type Plan, privatePart, ROUTE_ACCESS, RUNTIME_OPTIONS, STORED_VARIABLES, type StoredVariable
+} from '@hivemind/contracts'
 import { defineAsk, type Role } from '@hivemind/role'
 import t from 'tap'
 import * as z from 'zod'
@@ -349,4 +351,14 @@ t.test('a changed variable brings no note about app scale, as an applied file do
   await shop.order('scale', { replicas: { web: 2 } })
   t.notMatch(shop.pass(await shop.set({ KEY: 'two' })).notes.join(), /app scale/)
   t.match((await shop.ship(FILE)).notes.join(), /app scale/)
+})
+
+t.test('a variable cannot bring a costly password hash', async t => {
+  const shop = new Shop()
+  shop.role.apply({ capabilities: [RUNTIME_OPTIONS, STORED_VARIABLES, ROUTE_ACCESS] })
+  const withCost = (cost: number): Values => ({ USERS: `ann:$2y$${cost}$${'x'.repeat(53)}` })
+  await shop.set(withCost(10))
+  const secrets = 'secrets: { staff: { environment: USERS } }'
+  await shop.ship(web('x-hivemind: { route: a.test, port: 80, auth: staff }', secrets))
+  await t.rejects(shop.set(withCost(11)), /user number 1 is so costly/)
 })

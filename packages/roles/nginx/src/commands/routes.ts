@@ -24,7 +24,7 @@ import {
 } from '../routes/protection.ts'
 import { definitionText, type Route, readRoute, settings } from '../routes/route.ts'
 import { addedServers, withChosenTargets } from '../routes/target-rule.ts'
-import { readUsers } from '../secrets/user-files.ts'
+import { checkUsers } from '../secrets/user-files.ts'
 import { natNotes } from '../selection/nat.ts'
 import type { View } from '../view.ts'
 import { historyAsks, lastHours, recentStatistics } from './history.ts'
@@ -106,7 +106,7 @@ async function checkRoute (
   if (problem !== null) throw new Error(problem)
   if (!caller.isAdmin || isStream(route))
     await checkServers(addedServers(route, view.routes.find(({ id }) => id === row.id)), view.targetRule)
-  if (route.auth !== undefined) await readUsers(route.auth, context)
+  if (route.auth !== undefined) await checkUsers(route.auth, context)
   if (route.clusters !== undefined) await readKeys(context)
 }
 

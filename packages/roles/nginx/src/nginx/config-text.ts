@@ -105,7 +105,7 @@ const luaPart = ({ lua, loopName }: Settings): string => `  lua_package_path "./
   lua_shared_dict hive_certificates 16m;
   init_by_lua_block { require('handover').run()
     require('instances').load() require('proxy') require('error_page') require('rate_limit')
-    require('clusters')
+    require('clusters') require('logins')
     require('redirect') require('forwarding').start('${loopName}') require('certificates').load() }
   init_worker_by_lua_block { require('balancer').start_worker() require('slow_paths').start_worker() }
   log_by_lua_block { require('proxy').log() }

@@ -3,7 +3,7 @@
  * into Lua for each phase of a request. A location for gRPC is rendered as for HTTP, and then translated. Pure.
  */
 import { cacheSeconds } from '@hivemind/contracts'
-import { accessLines } from '../routes/access.ts'
+import { accessLines, loginPacing } from '../routes/access.ts'
 import { buffersBodies, type Directive, directiveText, type Line } from '../routes/directive.ts'
 import { encryptionOf, hasCertificate, secureConnection } from '../routes/encryption.ts'
 import { canHold } from '../routes/groups.ts'
@@ -74,14 +74,19 @@ function targetLines (route: Route, rest: string, keepsBodies: boolean): readonl
   if (route.maintenance !== '') return maintenance(route)
   if (target?.type === 'files') return files(`${target.directory}${rest}`)
   if (target?.type === 'redirect') return redirect(route, target)
-  const tapped = keepsBodies && canBeTapped(route) ? [bodyLine(checkCalls(route))] : []
+  const tapped = keepsBodies && canBeTapped(route) ? [bodyLine(route)] : []
   return [entryLine(route), ...tapped, ...proxied(route, route.targets.filter(isProxied))]
 }
 
-/** What Lua does before a request is handled, after all directives that rewrite it. */
-function checkCalls (route: Route): string {
+/**
+ * What Lua does before a request is handled, after all directives that rewrite it.
+ *
+ * @param tap - a further call for tapped requests
+ */
+function checkCalls (route: Route, tap = ''): string {
   const visitor = visitorCheck(route)
-  return [visitor, limitCheck(route, visitor && 'client'), cacheCheck(route), bucketCheck(route)]
+  const limit = limitCheck(route, visitor && 'client')
+  return [visitor, limit, cacheCheck(route), bucketCheck(route), tap, loginPacing(route)]
     .filter(call => call !== '').join(' ')
 }
 
@@ -221,12 +226,10 @@ export const routesWithBodies = ({ routes, shadows }: Pick<View, 'routes' | 'sha
 
 /**
  * The line that captures bodies for taps. A filter costs time for every answer of its location. An `if` is a location
- * of its own, which only tapped requests enter, and which inherits all else.
- *
- * @param checks - the calls of the location's own `rewrite_by_lua`, which this one replaces
+ * of its own, which only tapped requests enter, and which inherits all but the `rewrite_by_lua` that it replaces.
  */
-const bodyLine = (checks: string): string =>
-  `if ($hive_tapped) { rewrite_by_lua_block { ${checks} require('taps').keep_request_body() }
+const bodyLine = (route: Route): string =>
+  `if ($hive_tapped) { rewrite_by_lua_block { ${checkCalls(route, "require('taps').keep_request_body()")} }
         body_filter_by_lua_block { require('taps').keep_answer_body(require('proxy').request()) } }`
 
 /** Directives `proxy_*` that also exist as `grpc_*`. The others have no effect there. */

@@ -1,5 +1,5 @@
 /** The types of problems that the role reports. Pure. */
-import { APPLICATION_USERS_PREFIX, isStream, permissionAdvice } from '@hivemind/contracts'
+import { ACCEPTABLE_HASHES, APPLICATION_USERS_PREFIX, isStream, permissionAdvice } from '@hivemind/contracts'
 import { defineProblem, hivemind, problemFactory, type Severity, type Step, step } from '@hivemind/role'
 import { CLUSTERS_SECRET } from '../routes/clusters.ts'
 import type { Instance } from '../routes/instance.ts'
@@ -274,6 +274,28 @@ export const problemTypes = {
         ? step('Apply the Compose file with these users again, or name others: ',
           hivemind`route change ROUTE --auth SECRET`)
         : step('Set the users: ', hivemind`secret set ${name} --roles nginx --file FILE`)
+    ]
+  }),
+
+  'costly-hash': defineProblem({
+    about: ['route'],
+    severity: {
+      rule: 'critical if a user cannot log in; otherwise warning',
+      of: ({ locked }) => criticalIf(locked > 0)
+    },
+    meaning: 'Users of a route have password hashes so costly that their logins are slow, or always fail.',
+    advice: 'Replace them with [cheaper hashes](../how-to/route-access.md#the-cost-of-password-hashes).',
+    cause ({ costly, locked }: { secret: string, costly: number, locked: number }) {
+      const effects = [
+        ...locked > 0 ? [`${locked} cannot log in`] : [], ...costly > 0 ? [`${costly} can log in only slowly`] : []
+      ]
+      return `its users have too costly password hashes, so ${effects.join(' and ')}; expected ${ACCEPTABLE_HASHES}`
+    },
+    remedy: ({ secret }) => [
+      secret.startsWith(APPLICATION_USERS_PREFIX)
+        ? step('Make new hashes with "htpasswd -nB NAME", and apply the Compose file again: ', hivemind`apply`)
+        : step('Make new hashes with "htpasswd -nB NAME", and set them: ',
+          hivemind`secret set ${secret} --roles nginx --file FILE`)
     ]
   }),
 

@@ -30,6 +30,9 @@ function authLines ({ auth = '', directives }: Access): readonly Directive[] {
   return [['auth_basic', 'Restricted'], ['auth_basic_user_file', `${FILES.users}/${auth}`]]
 }
 
+/** The Lua call that limits the time spent on passwords; empty for a route without `auth`. */
+export const loginPacing = ({ auth = '' }: Access): string => auth === '' ? '' : `require('logins').pace('${auth}')`
+
 const isProtected = (route: Access): boolean => accessLines(route).length > 0
 
 /** URL parsers take a backslash for a slash, and servlet containers drop what follows a semicolon. */

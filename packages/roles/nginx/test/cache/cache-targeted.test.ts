@@ -14,7 +14,8 @@ t.test('the cache obeys the restrictions in headers for CDNs', { skip }, async t
     replaced: { responseHeaders: NAMES.map(name => `${name}: max-age=600`) },
     hidden: { directives: NAMES.map(name => `proxy_hide_header ${name}`) }
   }
-  await nginx.start(Object.entries(hosts).map(([host, own]) => route(host, '/', 'service:app', { cache: '10m', ...own })))
+  await nginx.start(Object.entries(hosts)
+    .map(([host, own]) => route(host, '/', 'service:app', { cache: '10m', ...own })))
   /** It answers with the client's name, and with the query as headers. */
   const app = await nginx.serve('app', ({ url = '', headers }, answer) => {
     if (headers['user-agent'] === 'unlucky') return void answer.writeHead(503).end()

@@ -1,6 +1,6 @@
 /** Files of users as people save them: nginx gets the same lines, or the error names a line and no password. */
 
-import { parseUsers } from '@hivemind/contracts'
+import { hashCost, parseUsers } from '@hivemind/contracts'
 import fc from 'fast-check'
 import t from 'tap'
 
@@ -31,4 +31,15 @@ t.test('a password in place of a hash is refused, and not shown', async t => {
     }
   }), OPTIONS)
   t.throws(() => parseUsers('\n'), /no users/)
+})
+
+t.test('the parameters of a hash decide its cost, whatever its salt is', async t => {
+  const prefixes = {
+    acceptable: ['$2y$10$', '$5$', '$6$', '$6$rounds=50000$', '$y$j9T$', '$y$jAT$', '$1$rounds=99999$', '$apr1$'],
+    costly: ['$2a$11$', '$2b$14$', '$5$rounds=50001$', '$6$rounds=700000$', '$y$jAU$', '$y$jDT$'],
+    excessive: ['$2y$15$', '$2y$$', '$5$rounds=700001$', '$6$rounds=1e3$', '$y$jET$', '$y$j9T/j$', '$y$j9z$']
+  }
+  fc.assert(fc.property(fc.stringMatching(/^[\w./$]{20,60}$/), rest =>
+    Object.entries(prefixes).every(([cost, all]) => all.every(prefix => hashCost(prefix + rest) === cost))), OPTIONS)
+  t.pass()
 })

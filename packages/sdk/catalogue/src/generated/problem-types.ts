@@ -178,6 +178,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'nginx redirect-loop': {"about":["role"]},
   'nginx bucket-keys': {"about":["role"]},
   'nginx auth-secret': {"about":["secret"]},
+  'nginx costly-hash': {"about":["route"]},
   'nginx clusters-secret': {"about":["secret"]},
   'nginx false-report': {"about":["node"],"adminOnly":true},
   'nginx shadow-idle': {"about":["shadow"]},

@@ -1,4 +1,5 @@
 /** The users of a route with a password, as lines `NAME:HASH` in the format of `htpasswd`. Pure. */
+import { ACCEPTABLE_HASHES, type HashCost, hashCost } from './hash-cost.ts'
 
 /** The deployer copies the users of a Compose file to secrets with this prefix, which balancers may read. */
 export const APPLICATION_USERS_PREFIX = 'hivemind-deployer.users-'
@@ -21,4 +22,26 @@ export function parseUsers (text: string): string {
   })
   if (users.length === 0) throw new SyntaxError('it has no users; expected lines as "htpasswd -nB NAME" writes them')
   return users.join('')
+}
+
+export interface RouteUser { readonly name: string, readonly hash: string, readonly cost: HashCost }
+
+/** @param lines - as `parseUsers` returns them */
+export const listUsers = (lines: string): readonly RouteUser[] =>
+  lines.split('\n').filter(line => line !== '').map(line => {
+    const [name = '', hash = ''] = line.split(':')
+    return { name, hash, cost: hashCost(hash) }
+  })
+
+/**
+ * Why new users are refused; null if they are not. The text has no name, because its reader may not know the secret.
+ *
+ * @param stored - the users that are in use already, whose hashes may stay
+ */
+export function hashCostRefusal (users: readonly RouteUser[], stored: readonly RouteUser[] = []): string | null {
+  const known = new Set(stored.map(({ hash }) => hash))
+  const index = users.findIndex(({ hash, cost }) => cost !== 'acceptable' && !known.has(hash))
+  if (index === -1) return null
+  return `the hash of user number ${index + 1} is so costly that logins would delay all sites; ` +
+    `expected ${ACCEPTABLE_HASHES}; make another with "htpasswd -nB NAME"`
 }
