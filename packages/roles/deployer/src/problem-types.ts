@@ -206,7 +206,7 @@ export const problemTypes = {
     advice: 'Remove the guest, or check it and give it the tag `hivemind-admin-only=true`.',
     cause: ({ guest, part, app }: OfApp & { guest: string, part: string, admit: CommandWords }) =>
       `${guest} has ${part} of the admin-only application ${app}, and no admin has confirmed that`,
-    remedy: ({ admit }) => [step('Remove the guest, or check it and confirm it: ', admit)]
+    remedy: ({ admit }) => [step('Remove the guest, or check all its volumes and networks, and confirm them: ', admit)]
   }),
 
   'app-write-refused': defineProblem({

@@ -260,3 +260,14 @@ t.test('planning ten times as many services reads about ten times as much', asyn
   }))
   t.ok(many < 12 * few, `${few} and ${many} reads`)
 })
+
+t.test('a guest that awaits confirmation is reported with every admin-only volume that it would keep', async t => {
+  const model = await serving({ web: { rights: { privileged: true } } }, 0)
+  const volumes = [{ name: 'keys' }, { name: 'logs' }]
+  for (const { name } of volumes)
+    model.log.create('vm', `volume.${name}`, { driver: 'hivemind-volume' }, { tags: { 'hivemind-app': 'shop' } })
+  model.log.create('vm', 'reader', { volumes })
+  const problem = () => model.problems.find(({ type }) => type === 'guest-unconfirmed')
+  await model.until(() => problem() !== undefined)
+  t.match(problem()?.cause, /keys and .*logs of the admin-only/)
+})

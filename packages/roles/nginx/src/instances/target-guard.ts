@@ -66,7 +66,9 @@ export class TargetGuard {
     const all = this.#closedOf(route, rule)
     const found = all.find(({ isServed }) => !isServed) ?? all[0]
     if (found === undefined) return undefined
-    const { server: { text }, endpoint, why, isServed } = found
+    const { server: { text }, endpoint, isServed } = found
+    // An admin who approves a name approves all of its addresses.
+    const why = [...new Set(all.filter(({ server }) => server.text === text).map(one => one.why))].join(', and ')
     const closed = { route, target: text, why, permit: permitFor(endpoint), isUpgrading: !supportsAdminTargets(rule) }
     const type = isServed ? 'target-unconfirmed' : 'target-refused'
     return problem(type, `route/${route.name}`, closed, { followsSettings: true })

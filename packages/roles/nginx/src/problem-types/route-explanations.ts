@@ -1,9 +1,11 @@
 /** The causes and remedies of those problems of a route that have many variants. Pure. */
+
 import { isStream, isUdp } from '@hivemind/contracts'
 import { hivemind, type Step, step } from '@hivemind/role'
 import { admitsByName } from '../routes/groups.ts'
 import { endpointOf, type Instance } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
+import { serversOf } from '../routes/target-rule.ts'
 import { isRefusal, pathAdvice, shortageOf } from './connect-advice.ts'
 
 export interface Vacancy {
@@ -88,10 +90,16 @@ export interface ClosedTarget {
 }
 
 export function closedTargetRemedy ({ route, target, permit, isUpgrading }: ClosedTarget): readonly Step[] {
-  const { name, to, clusters = [] } = route
+  const { name, to, clusters = [], adminTargets = [] } = route
   const permitting = `If that is intended, an admin ${isUpgrading ? 'finishes the upgrade, and ' : ''}` +
     `adds ${permit} to the setting "tcpPermitted" of the role nginx`
   if (isStream(route)) return [step(`${permitting}.`)]
+  // The command replaces a whole list, and approves every server in it. A name that is harmless now may resolve to a
+  // closed address later.
+  const named = to.includes(target) ? to : clusters
+  const unapproved = serversOf(route).map(({ text }) => text).filter(text => !adminTargets.includes(text))
+  if (named.some(text => text !== target && unapproved.includes(text)))
+    return [step(`${permitting}. Naming the targets again would approve the route's other targets too.`)]
   const change = to.includes(target)
     ? hivemind`route change ${name} --to ${to.join()}`
     : hivemind`route change ${name} --clusters ${clusters.join()}`

@@ -29,13 +29,14 @@ export function planMarks (rollout: RolloutState): MarksPlan {
     .filter(row => row.kind === GUEST_KINDS.guest && lenderOf(row, snapshot) === undefined)
   const closed = [...new Set([...trusted, ...external])]
   const doubtful = [...networks.filter(row => !isVouchedFor(row)), ...volumes.filter(row => !closed.includes(row))]
-  const strangers = new Map([...own, ...external]
-    .flatMap(row => strangersIn(row, snapshot).map(guest => [guest, row] as const)))
+  const uses = [...new Set([...own, ...external])]
+    .flatMap(part => strangersIn(part, snapshot).map(guest => ({ guest, part })))
+  const strangers = Map.groupBy(uses, ({ guest }) => guest)
   return {
     operations: closed.flatMap(row => close(row, snapshot)),
     problems: [
       ...doubtful.map(row => doubtfulProblem(row, app)),
-      ...[...strangers].map(([guest, row]) => strangerProblem(guest, row, app))
+      ...[...strangers].map(([guest, used]) => strangerProblem(guest, used.map(({ part }) => part), app))
     ]
   }
 }
@@ -76,7 +77,8 @@ function doubtfulProblem (row: ResourceRow, app: string): Problem {
   return problem('owner-unconfirmed', object, { app, name: row.name, handOver: handOverCommand(row, app) })
 }
 
-function strangerProblem (guest: ResourceRow, part: ResourceRow, app: string): Problem {
-  const found = { app, guest: guest.name, part: labelOf(part), admit: admitCommand(guest) }
+/** The remedy confirms the whole guest, so the cause names every part that it has. */
+function strangerProblem (guest: ResourceRow, parts: readonly ResourceRow[], app: string): Problem {
+  const found = { app, guest: guest.name, part: parts.map(labelOf).join(' and '), admit: admitCommand(guest) }
   return problem('guest-unconfirmed', `vm/${guest.name}`, found)
 }
