@@ -58,6 +58,11 @@ const SHARED: readonly SharedCode[] = [
     copy: /Math\.min\([^()]*\b2 \*\* /,
     use: 'backoffMs of @hivemind/base',
     except: ['packages/core/base/src/backoff.ts']
+  },
+  {
+    copy: /\b(?:hivemind [a-z]|chmod |chown )[^`\n]*(?<! in) \$\{[\w.?]*(?:[dD]ir|directory|path|location)\}/,
+    use: 'shellWord or the tag hivemind of @hivemind/base for a path in a printed command',
+    except: []
   }
 ]
 

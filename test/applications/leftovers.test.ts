@@ -104,6 +104,15 @@ t.test('the commands that a revocation lists remove what the token has left', as
   t.equal(cluster.containers('b').length, 1)
 })
 
+t.test('the listed command also removes variables that are named like options', async t => {
+  env.HIVEMIND_TOKEN = (await admin('access-token create odd --permission operator')).stdout.trim()
+  for (const name of ['--help', '--dry-run']) await withToken(`app env set blog -- ${name}`, 'theirs')
+  t.match((await admin('app env list blog')).stdout, '--help')
+  const commands = commandsIn(await admin('access-token revoke odd'))
+  for (const command of commands.filter(one => one.includes('blog'))) await admin(command)
+  t.strictSame(JSON.parse((await admin('app env list blog -o json')).stdout).items, [])
+})
+
 t.test('the removal of a person names the tokens of setup', async t => {
   await admin('person add ann --permission admin')
   await admin('access-token create setup-ann-laptop-3f9c --permission admin')

@@ -18,29 +18,51 @@ export interface Step {
   readonly command?: CommandWords | undefined
 }
 
-/** A line that a POSIX shell splits into these words, whatever they contain. Zsh expands a first `=`. */
-export const shellLine = (words: CommandWords): string =>
-  words.map(word => /^(?!=)[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`).join(' ')
+/** A text that a POSIX shell reads as this one word, whatever it contains. Zsh expands a first `=`. */
+export const shellWord = (word: string): string =>
+  /^(?!=)[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
+
+export const shellLine = (words: CommandWords): string => words.map(shellWord).join(' ')
+
+const looksLikeOption = (word: string): boolean => word.startsWith('-') && word !== '-'
+
+/** An option with its value. The parser takes a value that looks like an option only as a part of the same word. */
+export function optionWords (option: string, value: string): readonly string[] {
+  if (!looksLikeOption(value)) return [option, value]
+  return [option.startsWith('--') ? `${option}=${value}` : option + value]
+}
 
 /**
- * The tag for a command of ours. Only the spaces of the template divide words, so a value cannot add any. A list gives
- * a word for each item, and repeats the option that stands before it.
+ * The tag for a command of ours. Only the template divides words and names options, so a value can do neither. A list
+ * gives a word for each item, and repeats the option that stands before it.
+ *
+ * The word after an option counts as its value, so write flags after the operands. If an operand looks like an option,
+ * it goes behind `--` with the operands that follow it.
  */
 export function hivemind (
   template: readonly string[], ...values: ReadonlyArray<string | number | readonly string[]>
 ): CommandWords {
-  const [words, left] = [['hivemind'], [...values]]
-  let previous = ''
-  for (const word of template.join('\0').trim().split(/\s+/)) {
-    const [list] = left
-    if (word === '\0' && typeof list === 'object') {
-      const option = /^--[\w-]+$/.test(previous) ? words.splice(-1) : []
-      words.push(...list.flatMap(item => [...option, item]))
-      left.shift()
-    } else words.push(word.replaceAll('\0', () => String(left.shift())))
-    previous = word
+  const left = [...values]
+  const fill = (part: string): readonly string[] => part === '\0'
+    ? left.splice(0, 1).flat().map(String)
+    : [part.replaceAll('\0', () => String(left.shift()))]
+  const parts = template.join('\0').trim().split(/\s+/)
+  const end = parts.includes('--') ? parts.indexOf('--') : parts.length
+  const words = ['hivemind']
+  const escaped: string[] = []
+  for (const [at, part] of parts.slice(0, end).entries()) {
+    const previous = parts[at - 1] ?? ''
+    if (looksLikeOption(part)) words.push(...fill(part))
+    else if (/^-[\w-]+$/.test(previous)) words.splice(-1, 1, ...fill(part).flatMap(one => optionWords(previous, one)))
+    else {
+      for (const operand of fill(part)) {
+        if (escaped.length > 0 || looksLikeOption(operand)) escaped.push(operand)
+        else words.push(operand)
+      }
+    }
   }
-  return words
+  escaped.push(...parts.slice(end + 1).flatMap(fill))
+  return escaped.length === 0 ? words : [...words, '--', ...escaped]
 }
 
 /** A step whose text has the command between `before` and `after`. */

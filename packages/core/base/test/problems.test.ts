@@ -44,6 +44,17 @@ t.test('a list gives a word for each item, and repeats its option', async t => {
   )
 })
 
+t.test('a value never becomes an option', async t => {
+  for (const [words, expected] of [
+    [hivemind`stop ${['a', '--help', 'b']} --on ${'c'} --force`, 'stop a --on c --force -- --help b'],
+    [hivemind`scale ${'-h'}=1 NAME`, 'scale -- -h=1 NAME'],
+    [hivemind`stop ${'--'}`, 'stop -- --'],
+    [hivemind`stop --on ${['-a', 'b']} -p ${'--help'}`, 'stop --on=-a --on b -p--help'],
+    [hivemind`read ${'-'} --file ${'-'} --as=${'-x'}`, 'read - --file - --as=-x'],
+    [hivemind`exec ${'a'} -- ls -l ${['-a', 'b']}`, 'exec a -- ls -l -a b']
+  ] as const) t.strictSame(words, ['hivemind', ...expected.split(' ')])
+})
+
 t.test('a mistake in a declaration is named with its type', async t => {
   const leak = defineProblem({ about: ['pump'], severity: 'info', meaning: '', cause: () => '', remedy: () => [] })
   const mistakes: ReadonlyArray<readonly [object, RegExp]> = [

@@ -3,7 +3,9 @@
  *
  * Until then it creates no identity, because the disk may be an image for several nodes.
  */
+
 import { existsSync, type FSWatcher, rmSync, watch } from 'node:fs'
+import { shellWord } from '@hivemind/base'
 import { standardOutput } from './os/logging.ts'
 import { notifySupervisor } from './os/readiness.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
@@ -21,7 +23,7 @@ export async function waitForSettings (directory: DataDirectory, stop: AbortSign
   const settings = directory.file('agent.json')
   if (directory.wasMember() || existsSync(settings)) return true
   directory.writePid()
-  standardOutput.write(`waiting for a cluster: hivemind join PEER --data-dir ${directory.path}\n`)
+  standardOutput.write(`waiting for a cluster: hivemind join PEER --data-dir ${shellWord(directory.path)}\n`)
   notifySupervisor('READY=1', 'STATUS=waiting for hivemind join or hivemind init') // Or the start would time out.
   await waitForFile(settings, directory.path, stop)
   if (stop.aborted) directory.markStopped()

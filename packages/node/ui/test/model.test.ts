@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { hrefOf, hrefOfProblem, hrefOfTab, parseAddress, TABS } from '../src/model/address.ts'
 import {
-  ageText, amountIn, bytesText, commandText, latencyText, numberText, percentText, quotaText, reasonWords
+  ageText, amountIn, bytesText, commandText, latencyText, numberText, percentText, quotaText, withReason
 } from '../src/model/format.ts'
 import { honeycombOf } from '../src/model/honeycomb.ts'
 import { menuOf } from '../src/model/menu.ts'
@@ -54,8 +54,12 @@ t.test('a shell reads a command as the words that it was made of', async t => {
 })
 
 t.test('a reason becomes neither an option nor, in zsh, a path', async t => {
-  t.same(['', '-5 % disk', '=ls'].map(reason => commandText(reasonWords(reason))),
+  t.same(['', '-5 % disk', '=ls'].map(reason => commandText(withReason([], reason))),
     ['hivemind', "hivemind '--reason=-5 % disk'", "hivemind --reason '=ls'"])
+})
+
+t.test('a reason does not become an operand', async t => {
+  t.strictSame(withReason(['unset', '--', '--help'], 'old'), ['unset', '--reason', 'old', '--', '--help'])
 })
 
 t.test('numbers have a few digits and a unit', async t => {

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import type { Client, Status } from '@hivemind/api'
-import { EXIT, HivemindError, LIMITS, parseName } from '@hivemind/base'
+import { EXIT, HivemindError, LIMITS, parseName, shellWord } from '@hivemind/base'
 import { type Context, dial, errorOf, parsedBy, pause, socketAddr, throwIfInterrupted } from '@hivemind/command'
 import { type AgentSettings, assertUnused, lastError, removeSettings } from '@hivemind/command/local-agent'
 import { formatDuration } from '@hivemind/command/output'
@@ -86,7 +86,7 @@ async function pollWhileAlive<Found>(
 ): Promise<Found> {
   const { stop } = context.io
   const until = performance.now() + waitMs
-  const hint = `The agent is still running, pid ${started.pid}. Check it with: hivemind status --data-dir ${dataDir}`
+  const hint = `The agent is still running, pid ${started.pid}. Check it with: hivemind status --data-dir ${shellWord(dataDir)}`
   context.progress.step(doing)
   for (;;) {
     if (started.ended() !== null) throw new HivemindError(exitError(dataDir, started))

@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { reserveOf, SPACE_MIN_BYTES, sharedProblem } from '@hivemind/api/health'
-import { formatSize, HivemindError } from '@hivemind/base'
+import { formatSize, HivemindError, shellWord } from '@hivemind/base'
 import { type Check, type CheckRow, check } from '@hivemind/command/health'
 import { lastError, readSettings, runningPid } from '@hivemind/command/local-agent'
 
@@ -52,7 +52,7 @@ function directoryCheck (dataDir: string): CheckRow[] {
       'directory',
       (mode & 0o002) === 0 ? 'ok' : 'failing',
       `${dataDir}, mode ${mode.toString(8)}`,
-      `Every user can change it. Run: chmod 700 ${dataDir}`
+      `Every user can change it. Run: chmod 700 ${shellWord(dataDir)}`
     ]
   ]
 }
@@ -80,7 +80,7 @@ function identityCheck (dataDir: string): CheckRow[] {
       'identity',
       (mode & 0o077) === 0 ? 'ok' : 'failing',
       `identity.key has mode ${mode.toString(8)}`,
-      `Other users can read the key, so the agent refuses to start. Run: chmod 600 ${path}`
+      `Other users can read the key, so the agent refuses to start. Run: chmod 600 ${shellWord(path)}`
     ]
   ]
 }
@@ -106,7 +106,7 @@ function processCheck (dataDir: string): CheckRow[] {
       'process',
       pid === null ? 'failing' : 'ok',
       pid === null ? 'the agent is not running' : `pid ${pid}`,
-      `Start it with: hivemind agent start --data-dir ${dataDir}`
+      `Start it with: hivemind agent start --data-dir ${shellWord(dataDir)}`
     ]
   ]
 }
@@ -120,7 +120,7 @@ function socketCheck (dataDir: string): CheckRow[] {
       'socket',
       (mode & 0o007) === 0 ? 'ok' : 'warning',
       `agent.sock has mode ${mode.toString(8)}`,
-      `Every user of this machine can control the agent. Run: chmod 660 ${path}`
+      `Every user of this machine can control the agent. Run: chmod 660 ${shellWord(path)}`
     ]
   ]
 }

@@ -1,4 +1,5 @@
 /** Creates the data directory of a new cluster from a file, for `backup restore` and `state import`. */
+import { shellWord } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { readRecoveryKey } from '@hivemind/command/input'
 import { localActor, runOffline, waitingPid } from '@hivemind/command/local-agent'
@@ -111,7 +112,7 @@ export function showRestored (context: Context, kind: string, restored: Restored
   })
   if (context.output.form !== 'table') return
   if (dryRun) return context.progress.hint('(dry run: nothing was changed)')
-  if (restored.pid === undefined) context.progress.hint(`next: hivemind agent start --data-dir ${dataDir}`)
+  if (restored.pid === undefined) context.progress.hint(`next: hivemind agent start --data-dir ${shellWord(dataDir)}`)
   explainRevoked(context, written.revoked, dataDir)
   if (secrets.unreadable.length > 0)
     context.progress.hint('then make the secrets readable: hivemind secret unlock. Without the recovery key, set them again.')
@@ -141,7 +142,7 @@ function workText ({ roles, jobs }: Restored['work']): string {
 export function explainRevoked ({ progress }: Pick<Context, 'progress'>, tokens: number, dataDir: string): void {
   if (tokens === 0) return
   progress.hint(`All tokens and login links have ended (${tokens}). Commands on this machine need none: check ` +
-    `"hivemind person list" for people who were removed since, then let an admin in: hivemind person link NAME --data-dir ${dataDir}`)
+    `"hivemind person list" for people who were removed since, then let an admin in: hivemind person link NAME --data-dir ${shellWord(dataDir)}`)
 }
 
 /** The entry with which a recovery or a restore begins, and how many tokens it has ended. */

@@ -1,6 +1,6 @@
 /** What `task` and `cron` share: the options that describe a task, a long poll for its end, and tasks as text. */
 import type { CallArguments, LedgerRow, TargetState, Task, TaskShown } from '@hivemind/api'
-import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { EXIT, type ExitCode, HivemindError, hivemind, shellLine } from '@hivemind/base'
 import { type Context, errorOf, pause, type Values } from '@hivemind/command'
 import { parseJsonObject, selectorOption } from '@hivemind/command/input'
 import {
@@ -72,7 +72,8 @@ async function pollTask (context: Context, id: string, open: number | undefined,
 }
 
 function throwIfOver ({ io: { stop } }: Context, id: string, end: number): void {
-  const hint = `Wait again with: hivemind task wait ${id}; or cancel it with: hivemind task cancel ${id}`
+  const hint = `Wait again with: ${shellLine(hivemind`task wait ${id}`)}; ` +
+    `or cancel it with: ${shellLine(hivemind`task cancel ${id}`)}`
   if (stop.aborted) throw new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', `stopped waiting for ${id}`, { hint }))
   if (performance.now() >= end)
     throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', `${id} has not completed yet`, { hint }))

@@ -77,10 +77,12 @@ async function showHelp (found: Found, options: GlobalValues | null, io: Command
   return EXIT.ok
 }
 
-function asksForHelp (words: readonly string[]): boolean {
-  const end = words.indexOf('--')
-  return words.slice(0, end === -1 ? words.length : end).some(word => word === '--help' || word === '-h')
-}
+/** What follows `--` is an operand, even if it is spelt like an option. */
+const possibleOptions = (words: readonly string[]): readonly string[] =>
+  words.includes('--') ? words.slice(0, words.indexOf('--')) : words
+
+const asksForHelp = (words: readonly string[]): boolean =>
+  possibleOptions(words).some(word => word === '--help' || word === '-h')
 
 export function checkOperands (command: AnyCommand, operands: readonly string[]): void {
   const least = command.operands.filter(({ optional }) => optional !== true).length
@@ -101,7 +103,8 @@ function detailsOf (error: unknown, io: CommandIo): ErrorDetails {
   return errorOf('HIVE_CLI_UNEXPECTED', `${failure.message}${trace}`)
 }
 
-function wantsJson (argv: readonly string[], io: CommandIo): boolean {
+function wantsJson (words: readonly string[], io: CommandIo): boolean {
+  const argv = possibleOptions(words)
   if (argv.includes('--json')) return true
   const at = argv.findIndex(word => word === '-o' || word === '--output')
   const asked = argv[at + 1]

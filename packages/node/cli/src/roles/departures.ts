@@ -3,7 +3,7 @@
  * Pure.
  */
 import type { Member, Role } from '@hivemind/api'
-import { parseSelector, selects } from '@hivemind/base'
+import { hivemind, parseSelector, selects, shellLine } from '@hivemind/base'
 import { isRow } from '@hivemind/command/roles'
 
 export type Node = Pick<Member, 'id' | 'name' | 'tags' | 'roles' | 'condition'>
@@ -50,6 +50,6 @@ export const lostByRenaming = (
       .map(
         ([key]) =>
           `takes the setting ${key}.${from} of ${name} from the node; to keep it, first run: ` +
-          `hivemind role update ${name} --set ${key}.${to}=VALUE`
+          shellLine(hivemind`role update ${name} --set ${key}.${to}=VALUE`)
       )
   )

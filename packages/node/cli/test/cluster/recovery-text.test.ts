@@ -10,6 +10,7 @@ const hash = '1f0c8a2b44d09e17ffff'
 t.test('the next step after a plan applies it to the same sources', async t => {
   const found = { hash, plan, directories: { A: '/a', B: '/b' }, survey: null }
   t.equal(nextStep(found, ['/a', '/b']), 'next: hivemind recover apply /a /b --plan 1f0c8a2b44d09e17 --reason "..."')
+  t.match(nextStep(found, ['/old disk/a']), "recover apply '/old disk/a' --plan")
 })
 
 t.test('the next step on another node does not name directories of this one', async t => {

@@ -1,6 +1,6 @@
 /** All that the console changes. Each action does what its command does. */
 import type { ClusterProblem, JoinRequest, Reply } from '@hivemind/api'
-import { shellLine } from '@hivemind/base/problems'
+import { hivemind, shellLine } from '@hivemind/base/problems'
 import type { BackupEntry, Plan } from '@hivemind/contracts'
 import { capitalised, commandText, dateText } from '../model/format.ts'
 import { commandsOf } from '../model/problems.ts'
@@ -160,7 +160,7 @@ function variableOutcome (reply: unknown): string {
 export const changeVariable = (app: string, name: string, value = ''): Action => ({
   label: 'Change', question: `Change ${name} of ${app}?`, consequence: VARIABLE_CHANGE,
   choices: [{ label: 'Value', type: 'text', value, with: other => changeVariable(app, name, other) }],
-  command: ['app', 'env', 'set', app, name || 'NAME'], reason: 'optional', done: variableOutcome,
+  command: hivemind`app env set ${app} ${name || 'NAME'}`.slice(1), reason: 'optional', done: variableOutcome,
   // As in the command, a single line loses its line end, which is easily pasted with a key.
   ...orderApp('app-env-set', app, { variables: [{ name, value: value.replace(/^(.*)\n$/, '$1') }] })
 })
@@ -175,7 +175,7 @@ export const setVariable = (app: string, name = '', value = ''): Action => ({
 
 export const removeVariable = (app: string, name: string): Action => ({
   label: 'Remove', question: `Remove ${name} from ${app}?`, consequence: VARIABLE_CHANGE, isDisruptive: true,
-  command: ['app', 'env', 'unset', app, name], reason: 'optional', done: variableOutcome,
+  command: hivemind`app env unset ${app} ${name}`.slice(1), reason: 'optional', done: variableOutcome,
   ...orderApp('app-env-unset', app, { variables: [name] })
 })
 

@@ -13,7 +13,7 @@ import { useClusterQuery, useMayDo } from '../agent/rights.ts'
 import type { ApiError } from '../agent/session.ts'
 import { Cell, useCell } from '../cell.ts'
 import { issueInMessage } from '../compat.ts'
-import { capitalised, reasonWords } from '../model/format.ts'
+import { capitalised, withReason } from '../model/format.ts'
 import { noticeOf, obstacleOf } from '../model/notice.ts'
 import { Icon } from './icon.tsx'
 import { FailureText } from './results.tsx'
@@ -114,7 +114,7 @@ function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
       {action.reason && <Reason isRequired={action.reason === 'required'} onInput={setReason} />}
       <div class='field'>
         The same on the command line
-        <Command words={[...action.command, ...reasonWords(reason.trim())]} />
+        <Command words={withReason(action.command, reason.trim())} />
       </div>
       {typeof progress === 'object' && <div role='alert'><FailureText failure={inFormWords(progress)} /></div>}
       <div class='line end'>

@@ -1,5 +1,5 @@
 /** Numbers, times and commands as people read them. Pure. */
-import { shellLine } from '@hivemind/base/problems'
+import { optionWords, shellLine } from '@hivemind/base/problems'
 
 /** Stands for a value that is not known. */
 export const UNKNOWN = '–'
@@ -78,9 +78,11 @@ export const capitalised = (text: string): string => text.charAt(0).toUpperCase(
 /** @param words - those after `hivemind` */
 export const commandText = (words: readonly string[]): string => shellLine(['hivemind', ...words])
 
-/** The reason is joined to its option, because a separate word that begins with a dash would be read as an option. */
-export const reasonWords = (reason: string): readonly string[] =>
-  reason === '' ? [] : reason.startsWith('-') ? [`--reason=${reason}`] : ['--reason', reason]
+/** The option goes before `--`, behind which it would be an operand. */
+export function withReason (words: readonly string[], reason: string): readonly string[] {
+  const end = words.includes('--') ? words.indexOf('--') : words.length
+  return reason === '' ? words : words.toSpliced(end, 0, ...optionWords('--reason', reason))
+}
 
 export const tagTexts = (tags: Readonly<Record<string, string>> = {}): readonly string[] =>
   Object.entries(tags).map(([key, value]) => value === '' ? key : `${key}=${value}`)

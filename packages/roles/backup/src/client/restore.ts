@@ -5,7 +5,7 @@
 import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { EXIT, type ExitCode, HivemindError, shellWord } from '@hivemind/base'
 import { type Context, errorOf, throwIfInterrupted } from '@hivemind/command'
 import type { BackupSource, RepositoryOptions } from '@hivemind/command/clients'
 import { formatDuration } from '@hivemind/command/output'
@@ -92,7 +92,7 @@ async function reconnect (context: Context, repository: Repository, recoveryKey:
   // The keys in the backup may have been revoked, and the repository may be a copy in another place.
   await followBackup(context, { ask: 'backup-enable', input: { ...repository, recoveryKey, readOnly: true } })
   context.progress.hint('next: join the other machines, and bring the data back: hivemind app restore APP')
-  context.progress.hint(`then, unless this is a drill, let it make backups: hivemind backup enable ${repository.location} ` +
+  context.progress.hint(`then, unless this is a drill, let it make backups: hivemind backup enable ${shellWord(repository.location)} ` +
     '--yes, with the same keys')
   return EXIT.ok
 }

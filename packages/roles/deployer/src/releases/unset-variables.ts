@@ -5,7 +5,9 @@
  * value from the file into `.env` may make no new release. Such a variable is taken to have had a value if the field
  * that it goes into would get shorter. Only lengths are compared, so that dry runs cannot spell out a secret. Pure.
  */
+
 import type { UnsetVariable } from '@hivemind/contracts'
+import { hivemind, shellLine } from '@hivemind/role'
 import { someOf } from '../lists.ts'
 import { type Application, ownValue, predecessorsOf, servicesOf } from '../state/applications.ts'
 import { presentRelease } from '../state/stops.ts'
@@ -35,9 +37,10 @@ export function unsetVariableRefusals (
   const [filled, blank] = [new Set(release.variables?.filled), new Set(release.variables?.blank)]
   const lost = unset.filter(one => filled.has(one.name) || (!blank.has(one.name) && shrinks(one)))
   const names = [...new Set(lost.map(({ name }) => name))].sort()
+  const store = shellLine(hivemind`app env set ${release.app} ${names.slice(0, 1)}`)
   return names.length === 0 ? [] : [
     `release ${release.number} has values that would be lost, because these variables are not set: ${someOf(names)}. ` +
-    `Store them with hivemind app env set ${release.app} ${names[0]}, or set them in your shell, in .env or with ` +
+    `Store them with ${store}, or set them in your shell, in .env or with ` +
     `--env-file. To empty one on purpose, set it to nothing: ${names[0]}=`
   ]
 }

@@ -2,7 +2,9 @@
  * Decides which volume a key of a Compose file means, and refuses a release that would put a new, empty volume where a
  * service has its data today. It warns of other changes that may part a service from its data. Pure.
  */
+
 import { GUEST_KINDS, type Safeguards } from '@hivemind/contracts'
+import { hivemind, shellLine } from '@hivemind/role'
 import { listed, someOf } from '../lists.ts'
 import { type NamedSpec, ownValue, predecessorsOf } from '../state/applications.ts'
 import { TAGS, volumeName, volumeResource } from '../state/names.ts'
@@ -72,7 +74,7 @@ export class VolumeIdentity {
     if (empty.some(one => this.#means(one, key))) return null
     const keys = `"name: ${used}"${old.external ? ' and "external: true"' : ''}`
     return `${used}, and would get the new, empty volume ${next}. To keep the data, mount a volume there that has ` +
-      `${keys} under "volumes:". To begin without it: hivemind apply --empty ${key}`
+      `${keys} under "volumes:". To begin without it: ${shellLine(hivemind`apply --empty ${key}`)}`
   }
 
   /** These changes are often meant, so they are not refused. */

@@ -43,3 +43,9 @@ t.test('only the applications that the token could enter need a restart', async 
   for (const app of ['shop', 'blog']) await deployer.deploy({ web: {} }, ADMIN, app)
   t.strictSame(commandsFor(deployer, 'token:ci', ['sh*']), ['hivemind app restart shop'])
 })
+
+t.test('the name of a variable becomes neither an option nor a pattern of the shell', async t => {
+  const deployer = new Deployer().finishUpgrade()
+  await deployer.order('env-set', { variables: ['--help', 'A[0]'].map(name => ({ name, value: '1' })) }, CI)
+  t.strictSame(commandsFor(deployer, 'token:ci'), ["hivemind app env unset shop -- --help 'A[0]'"])
+})

@@ -1,7 +1,9 @@
 /** A check of `hivemind doctor`: whether the name servers answer everybody, as they did by default in 0.1.0. */
+
 import type { Role } from '@hivemind/api'
 import type { DoctorExtension } from '@hivemind/command/clients'
 import type { CheckRow } from '@hivemind/command/health'
+import { hivemind, shellLine } from '@hivemind/role'
 
 /** All addresses of a node: `0.0.0.0:53`, `[::]:53`. */
 const ANY = /^(?:0\.0\.0\.0|\[::\]):\d+$/
@@ -16,7 +18,7 @@ function nameServerRows (roles: ReadonlyArray<Pick<Role, 'name' | 'config'>>): r
     return [['name servers', 'ok', `they answer ${Array.isArray(clients) ? clients.join(', ') : 'everybody who reaches them'}`]]
   return [['name servers', 'warning', 'they listen on all addresses, and answer everybody',
     'Answer only private addresses and the networks of the nodes: ' +
-    `hivemind role update dns --config '${JSON.stringify({ ...config, clients: ['local'] })}'`]]
+    shellLine(hivemind`role update dns --config ${JSON.stringify({ ...config, clients: ['local'] })}`)]]
 }
 
 export const doctor: DoctorExtension = { checks: nameServerRows }

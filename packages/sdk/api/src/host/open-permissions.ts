@@ -4,8 +4,10 @@
  * Like StrictModes of sshd, it looks at all directories above. It also follows links, and looks at what does not exist
  * yet: whoever can create it decides what will run.
  */
+
 import { lstatSync, readlinkSync, type Stats } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { shellWord } from '@hivemind/base'
 
 /** Something that others can change, and the command that prevents it. */
 export interface OpenPlace { readonly path: string, readonly remedy: string }
@@ -29,15 +31,15 @@ export function openPlaces (
 }
 
 function problemOf ({ path, found, next }: Place, trusted: readonly number[], uid: number): OpenPlace | null {
-  if (!trusted.includes(found.uid)) return { path, remedy: `chown -h ${uid} ${quoted(path)}` }
+  if (!trusted.includes(found.uid)) return { path, remedy: `chown -h ${uid} ${shellWord(path)}` }
   if (found.isSymbolicLink()) return null // Its mode has no meaning.
   // A group with the number of the owner is the owner's private group.
   const others = found.mode & (found.gid === found.uid ? WRITE.others : WRITE.group | WRITE.others)
   // In a sticky directory such as /tmp, others can only replace what belongs to them, or create what is missing.
   if (others === 0 || (next === 'exists' && (found.mode & STICKY) !== 0)) return null
   return next === 'missing' && (found.mode & STICKY) !== 0
-    ? { path, remedy: `create the missing directories in ${quoted(path)}` }
-    : { path, remedy: `chmod go-w ${quoted(path)}` }
+    ? { path, remedy: `create the missing directories in ${shellWord(path)}` }
+    : { path, remedy: `chmod go-w ${shellWord(path)}` }
 }
 
 /** All directories and links on the way to a path, and the path itself. */
@@ -65,5 +67,3 @@ function inspect (path: string): Stats | 'closed' | undefined {
     return lstatSync(path, { throwIfNoEntry: false })
   } catch { return 'closed' }
 }
-
-const quoted = (path: string): string => /^[\w./@%+=:,-]+$/.test(path) ? path : `'${path.replaceAll('\'', '\'\\\'\'')}'`

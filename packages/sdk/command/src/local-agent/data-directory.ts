@@ -1,7 +1,7 @@
 /** The agent's data directory: its settings (agent.json), its last error and the pid of its process. */
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { decodeText, type ErrorDetails, EXIT, HivemindError, LIMITS, parseJson } from '@hivemind/base'
+import { decodeText, type ErrorDetails, EXIT, HivemindError, LIMITS, parseJson, shellWord } from '@hivemind/base'
 import { commandLineOf, replaceFileSync } from '@hivemind/system'
 import { errorOf } from '../errors.ts'
 
@@ -69,14 +69,14 @@ export function assertUnused (dataDir: string): void {
   if (pid !== null && pid !== waitingPid(dataDir))
     throw new HivemindError(
       errorOf('HIVE_CLI_TAKEN', `an agent is already running in ${dataDir}, pid ${pid}`, {
-        hint: `Show its status with: hivemind status --data-dir ${dataDir}`
+        hint: `Show its status with: hivemind status --data-dir ${shellWord(dataDir)}`
       })
     )
   const last = lastError(dataDir)
   if (last !== null && GONE.has(last.code)) {
     throw new HivemindError(
       errorOf('HIVE_CLI_TAKEN', `the identity in ${dataDir} cannot be used again: ${last.message}`, {
-        hint: `To make it a new node, which keeps the disks of guests: hivemind agent reset --data-dir ${dataDir}`
+        hint: `To make it a new node, which keeps the disks of guests: hivemind agent reset --data-dir ${shellWord(dataDir)}`
       })
     )
   }
@@ -85,7 +85,7 @@ export function assertUnused (dataDir: string): void {
       errorOf(
         'HIVE_CLI_TAKEN',
         `${dataDir} already belongs to an agent: it contains ${wasMember(dataDir) ? 'member.json' : 'agent.json'}`,
-        { hint: `Start that agent with: hivemind agent start --data-dir ${dataDir}; or give it up: hivemind agent reset` }
+        { hint: `Start that agent with: hivemind agent start --data-dir ${shellWord(dataDir)}; or give it up: hivemind agent reset` }
       )
     )
   }

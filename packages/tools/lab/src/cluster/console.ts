@@ -1,7 +1,9 @@
 /** The console of a lab, for as long as its command runs. */
+
 import { spawn } from 'node:child_process'
 import type { Server } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { shellWord } from '@hivemind/base'
 import { type Context, socketAddr } from '@hivemind/command'
 import { isOwnNetwork } from './own-network.ts'
 
@@ -19,7 +21,7 @@ export async function openLabConsole (context: Context, dataDir: string): Promis
 
 async function open ({ closing }: Context, dataDir: string): Promise<string> {
   const listen = isOwnNetwork(networkInterfaces()) ? await listenOutside() : 0
-  if (listen === null) return `Console, in another terminal: hivemind ui --data-dir ${dataDir}`
+  if (listen === null) return `Console, in another terminal: hivemind ui --data-dir ${shellWord(dataDir)}`
   const { ConsoleProxy } = await import('@hivemind/command/console')
   const proxy = await ConsoleProxy.open({ addr: socketAddr(dataDir), credentials: {}, writes: false, listen })
   closing.push(() => proxy.close())

@@ -1,5 +1,5 @@
 /** Shows a lab: its agents, its status, and commands to try. */
-import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { EXIT, type ExitCode, HivemindError, shellWord } from '@hivemind/base'
 import { type Context, defaultLabDir, dial, socketAddr } from '@hivemind/command'
 import { readStatus } from '@hivemind/command/health'
 import { runningPid } from '@hivemind/command/local-agent'
@@ -58,18 +58,19 @@ async function firstStatus (context: Context, lab: Lab): Promise<Awaited<ReturnT
 export function nextCommands (dir: string, lab: Lab, env: NodeJS.ProcessEnv): string {
   // Where npm has not installed the program, npx would fetch somebody else's package of that name.
   const program = env['npm_execpath'] === undefined ? 'hivemind' : 'npx hivemind'
-  const [first, second = first, last = second] = [lab.agents[0], lab.agents[1], lab.agents.at(-1)]
-  const more = dir === defaultLabDir(env) ? '' : ` --dir ${dir}`
+  const dataDirs = lab.agents.map(({ dataDir }) => shellWord(dataDir))
+  const [first, second = first, last = second] = [dataDirs[0], dataDirs[1], dataDirs.at(-1)]
+  const more = dir === defaultLabDir(env) ? '' : ` --dir ${shellWord(dir)}`
   const rows: ReadonlyArray<readonly [command: string, about: string]> = [
-    [`export HIVEMIND_DATA_DIR=${first?.dataDir}`, 'use the first agent'],
+    [`export HIVEMIND_DATA_DIR=${first}`, 'use the first agent'],
     [`${program} status`, 'show the cluster'],
     [`${program} ui --write`, 'see and change it in a browser'],
     [`${program} log append --type hello '{"from":"me"}'`, 'write to the log'],
-    [`${program} log tail --data-dir ${last?.dataDir}`, 'read it on another node'],
+    [`${program} log tail --data-dir ${last}`, 'read it on another node'],
     [`${program} cp transfer`, 'transfer leadership'],
-    [`kill -9 $(cat ${first?.dataDir}/agent.pid)`, 'crash a node'],
-    [`${program} status --data-dir ${second?.dataDir}`, 'see how the others react'],
-    [`${program} agent start --data-dir ${first?.dataDir}`, 'start it again'],
+    [`kill -9 $(cat ${first}/agent.pid)`, 'crash a node'],
+    [`${program} status --data-dir ${second}`, 'see how the others react'],
+    [`${program} agent start --data-dir ${first}`, 'start it again'],
     [`${program} lab down${more}`, 'stop the lab']
   ]
   const width = Math.max(...rows.map(([command]) => command.length)) + 2

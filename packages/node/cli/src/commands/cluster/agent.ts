@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Https } from '@hivemind/api'
-import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { EXIT, type ExitCode, HivemindError, shellWord } from '@hivemind/base'
 import { type Context, chosen, defineCommand, errorOf, isLocal, usageError } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import {type AgentSettings,
@@ -100,7 +100,7 @@ async function moveAgent (
   dataDir: string, addresses: Pick<AgentSettings, 'listen' | 'advertise'>, running: number | null
 ): Promise<void> {
   if (running !== null) {
-    const hint = `Stop it first: hivemind agent stop --data-dir ${dataDir}`
+    const hint = `Stop it first: hivemind agent stop --data-dir ${shellWord(dataDir)}`
     throw new HivemindError(errorOf('HIVE_CLI_TAKEN', `the agent in ${dataDir} is running, pid ${running}`, { hint }))
   }
   await checkFree(addresses.listen ?? [])
@@ -248,7 +248,7 @@ function expectStopped (dataDir: string): void {
   const pid = runningPid(dataDir)
   if (pid === null || pid === waitingPid(dataDir)) return
   throw new HivemindError(errorOf('HIVE_CLI_TAKEN', `an agent is running in ${dataDir}, pid ${pid}`, {
-    hint: `Stop it first: hivemind agent stop --data-dir ${dataDir}`
+    hint: `Stop it first: hivemind agent stop --data-dir ${shellWord(dataDir)}`
   }))
 }
 

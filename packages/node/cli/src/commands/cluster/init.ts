@@ -1,5 +1,5 @@
 /** `hivemind init`: creates a cluster, and starts its first agent on this machine. */
-import { EXIT, type ExitCode } from '@hivemind/base'
+import { EXIT, type ExitCode, shellWord } from '@hivemind/base'
 import { type Context, defaultDataDir, defineCommand } from '@hivemind/command'
 import { type AgentSettings, writeSettings } from '@hivemind/command/local-agent'
 import { formatDuration } from '@hivemind/command/output'
@@ -85,7 +85,8 @@ async function createCluster (context: Context, settings: AgentSettings, waitMs:
 
 function suggestJoining ({ location: { dataDir }, io, progress }: Context, address: string | undefined): void {
   const isDefault = dataDir === defaultDataDir(io.env)
-  progress.hint(`next: hivemind join-token create --voter --uses 2${isDefault ? '' : ` --data-dir ${dataDir}`}`)
-  progress.hint(`      on two other nodes: hivemind join ${address} --voter --token TOKEN` +
+  const where = isDefault ? '' : ` --data-dir ${shellWord(dataDir)}`
+  progress.hint(`next: hivemind join-token create --voter --uses 2${where}`)
+  progress.hint(`      on two other nodes: hivemind join ${shellWord(address ?? 'ADDRESS')} --voter --token TOKEN` +
     (isDefault ? '' : ' --name NAME --data-dir DIR'))
 }

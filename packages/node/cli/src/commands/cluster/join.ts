@@ -4,7 +4,9 @@
  * With `--explain`, the agent only runs its join preflight, whose results become a list of checks for each peer.
  */
 import type { Client, Joining, JoinTokenText, Status } from '@hivemind/api'
-import { areCompatible, type ErrorDetails, EXIT, type ExitCode, HivemindError, isSignedToken } from '@hivemind/base'
+import {
+  areCompatible, type ErrorDetails, EXIT, type ExitCode, HivemindError, isSignedToken, shellWord
+} from '@hivemind/base'
 import { type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError } from '@hivemind/command'
 import { type Check, type CheckRow, capabilities, check, checksText, missingText } from '@hivemind/command/health'
 import { readText } from '@hivemind/command/input'
@@ -162,7 +164,7 @@ async function followJoin (
     io: { stop }
   } = context
   const steps = new JoinSteps(progress, token)
-  const hint = `The agent is still running, pid ${started.pid}. Check it with: hivemind status --data-dir ${dataDir}`
+  const hint = `The agent is still running, pid ${started.pid}. Check it with: hivemind status --data-dir ${shellWord(dataDir)}`
   const until = performance.now() + waitMs
   for (;;) {
     if (started.ended() !== null) {
@@ -234,7 +236,7 @@ function showDetached (context: Context, started: StartedAgent, { name, id }: St
     item: { name, id, pid: started.pid, dataDir },
     text: () => `${name} is joining, pid ${started.pid}, node ID ${id}`
   })
-  context.progress.hint(`check its progress with: hivemind status --data-dir ${dataDir}`)
+  context.progress.hint(`check its progress with: hivemind status --data-dir ${shellWord(dataDir)}`)
   return EXIT.ok
 }
 

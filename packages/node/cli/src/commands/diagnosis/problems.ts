@@ -1,7 +1,7 @@
 /** `hivemind problems`: lists what is wrong in the cluster, and mutes a problem for a time. */
 import { type ClusterProblem, errorOf } from '@hivemind/api'
 import { INCOMPLETE, verdictOf } from '@hivemind/api/health'
-import { didYouMean, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { didYouMean, EXIT, type ExitCode, HivemindError, hivemind, shellLine } from '@hivemind/base'
 import { defineCommand, timeIn, usageError } from '@hivemind/command'
 import { endedText, problemsText, reasonText } from '@hivemind/command/health'
 import {
@@ -120,7 +120,7 @@ export const problemsUnmute = defineCommand({
     if (muted?.by === 'cause')
       throw usageError(
         `${object} is muted with its cause`,
-        `Unmute that: hivemind problems unmute ${causedBy?.object}.`
+        `Unmute that: ${shellLine(hivemind`problems unmute ${causedBy?.object ?? 'OBJECT'}`)}.`
       )
     const reply = await client.call('problem-unmute', { body: { role, type, object, ...reasonOf(options.reason) } })
     showWritten(context, reply, `${printable(type)} of ${printable(object)} counts again`)

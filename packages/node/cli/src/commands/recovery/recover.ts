@@ -6,7 +6,7 @@
  */
 
 import { resolve } from 'node:path'
-import { EXIT } from '@hivemind/base'
+import { EXIT, shellLine, shellWord } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import { localActor, runOffline } from '@hivemind/command/local-agent'
@@ -163,7 +163,7 @@ export const recoverApply = defineCommand({
           `${written.epoch}  txid ${written.txid}`
     })
     if (context.output.form !== 'table') return EXIT.ok
-    context.progress.hint(`next: hivemind agent start --data-dir ${directory}; then the other survivors, and each ` +
+    context.progress.hint(`next: hivemind agent start --data-dir ${shellWord(directory)}; then the other survivors, and each ` +
       `node that the plan or hivemind status names, with --peer and the address of ${survivor}`)
     explainRevoked(context, written?.revoked ?? 0, directory)
     adviseRotation(context, 'each excluded voter')
@@ -256,8 +256,8 @@ export function nextStep (
   const [longest] = survey?.longer ?? []
   if (longest !== undefined)
     return `next: stop the agent of ${longest.name}, and plan again with its data directory or its report. To give up ` +
-      `its entries instead, run on ${survivor.name}: hivemind recover apply ${sources.join(' ')} ${options}`
-  if (directories[survivor.id] !== undefined) return `next: hivemind recover apply ${sources.join(' ')} ${options}`
+      `its entries instead, run on ${survivor.name}: hivemind recover apply ${shellLine(sources)} ${options}`
+  if (directories[survivor.id] !== undefined) return `next: hivemind recover apply ${shellLine(sources)} ${options}`
   const reports = voters.filter(({ id }) => id !== survivor.id).map(({ name }) => `${name}.report.json`)
   const copied = reports.length === 0 ? '' : `copy ${reports.join(' and ')} (hivemind recover inspect DIR -o json) there, ` +
     'then '
@@ -268,7 +268,7 @@ function othersText ({ plan: { others, survivor }, peer }: NamedPlan): string {
   if (others.length === 0) return '-'
   const how = peer.wasVoter
     ? 'they follow the new voters while they run'
-    : `they do not know ${survivor.name} as a voter; when it runs, run on each: hivemind agent start --peer ${peer.address}`
+    : `they do not know ${survivor.name} as a voter; when it runs, run on each: hivemind agent start --peer ${shellWord(peer.address)}`
   return `${list(others.map(({ name }) => name))}: ${how}`
 }
 

@@ -3,7 +3,7 @@
  * that it also works while no deployer answers.
  */
 import { type Client, isActor } from '@hivemind/api'
-import { coversApp } from '@hivemind/base'
+import { coversApp, hivemind, shellLine } from '@hivemind/base'
 import type { Leftover, RevokedActor } from '@hivemind/command/clients'
 import { appOfImage, GUEST_KINDS, isOpenRun } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
@@ -82,15 +82,15 @@ function storedVariables (
   const { current, onTrial } = setsOf(name, application?.app, rows)
   const [stored = [], tried = []] = [current, onTrial]
     .map(set => set?.changes.flatMap(({ author, names }) => isActor(author, actor) ? names : []))
-  const env = (verb: string, names: string): string => `hivemind app env ${verb} ${name} ${names}`
+  const env = (verb: string, names: readonly string[]): string => shellLine(hivemind`app env ${verb} ${name} ${names}`)
   const unset = (names: readonly string[], what: string): Leftover[] => {
     if (names.length === 0) return []
     if (application === undefined || application.app.removing === true)
-      return [{ what: `${name}: variables ${what}`, command: env('unset', names.toSorted().join(' ')) }]
+      return [{ what: `${name}: variables ${what}`, command: env('unset', names.toSorted()) }]
     // Only the deployer can read which variables the file requires, and it refuses to unset those.
     return names.toSorted().map(one => ({
       what: `${name}: a variable ${what}. The second command asks for a new value; run only that if you need ${one}`,
-      command: `${env('unset', one)} || ${env('set', one)}`
+      command: `${env('unset', [one])} || ${env('set', [one])}`
     }))
   }
   return [

@@ -1,6 +1,6 @@
 /** The roles that an application needs, and how `apply` enables them on a new cluster. */
 import type { Role } from '@hivemind/api'
-import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { EXIT, type ExitCode, HivemindError, shellWord } from '@hivemind/base'
 import { type Context, errorOf } from '@hivemind/command'
 import { agrees } from '@hivemind/command/input'
 import { awaitReady } from '@hivemind/command/roles'
@@ -40,7 +40,8 @@ export function missingRoles (services: Specs, enabled: readonly Enabled[]): rea
 
 export const enableLine = ({ name, members, selector, config }: NeededRole): string => [
   `hivemind role enable ${name}`, ...members.length === 0 ? [] : [`--on ${members.join()}`],
-  ...selector === '' ? [] : [`-l '${selector}'`], ...Object.entries(config).map(pair => `--set ${pair.join('=')}`)
+  ...selector === '' ? [] : [`-l '${selector}'`],
+  ...Object.entries(config).map(pair => `--set ${shellWord(pair.join('='))}`)
 ].join(' ')
 
 export const isForHttps = ({ name }: NeededRole): boolean => name === 'certificates'

@@ -1,7 +1,7 @@
 /** `hivemind role`: enables, updates, inspects and asks roles, and helps to write a new one. */
 import { resolve } from 'node:path'
 import type { Client, Role, RoleNode } from '@hivemind/api'
-import { EXIT, HivemindError } from '@hivemind/base'
+import { EXIT, HivemindError, shellWord } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { defineCommand, usageError } from '@hivemind/command'
 import { checksText } from '@hivemind/command/health'
@@ -375,7 +375,7 @@ export const roleScaffold = defineCommand({
       text: () => item.files.map(file => `${item.directory}/${file}`).join('\n')
     })
     context.progress.hint(
-      `try it with: hivemind role test ${item.directory}; then: hivemind role enable ${item.directory}`
+      `try it with: hivemind role test ${shellWord(item.directory)}; then: hivemind role enable ${shellWord(item.directory)}`
     )
     return EXIT.ok
   }
