@@ -28,6 +28,7 @@ const WITH_MORE_PROGRAMS: readonly string[] = [
   ...inPackage('role-hypervisor', `hypervisor/backups/archives hypervisor/networks/forwarding
     hypervisor/qemu/guest-image hypervisor/images/image-pull hypervisor/images/image-stores hypervisor/images/images
     hypervisor/qemu/machines hypervisor/qemu/migration hypervisor/containers/journald hypervisor/networks/network-site
+    hypervisor/networks/tunnel-peers
     hypervisor/qemu/qemu hypervisor/containers/replicas hypervisor/transfer/strangers hypervisor/transfer/transfer
     hypervisor/volumes/volume-copies`),
   ...inPackage('role-nginx', 'proxying/grpc'),

@@ -54,6 +54,11 @@ t.test('tunnels through NAT', { skip }, async t => {
       NODES.every(name => handshakesOf(name) === NODES.length - 1)))
   })
 
+  await t.test('the filter of the tunnel returns after a firewall has removed it', async t => {
+    on('b', 'nft flush ruleset')
+    await t.resolves(until('the filter', async () => on('b', 'nft list ruleset ip6').includes('tcp dport 7456 accept')))
+  })
+
   await t.test('a network spans all nodes, and setting it up keeps the learned endpoints', async t => {
     const learned = (): string[] => peersOf('a', 'endpoints').split('\n').sort()
     const before = learned()

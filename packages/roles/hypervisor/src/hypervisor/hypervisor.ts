@@ -82,7 +82,7 @@ export class Hypervisor {
   })
   readonly #networks = new GuestNetworks({
     context: () => this.#context, guests: () => this.#guests, changed: () => this.#facts.schedule(),
-    firstCluster: id => this.#storages.firstCluster(id)
+    firstCluster: id => this.#storages.firstCluster(id), transferPort: (): number => this.#transfer.port
   })
   readonly lookup: GuestLookup = new GuestLookup({
     context: () => this.#context,
@@ -259,6 +259,7 @@ export class Hypervisor {
     const { self, view } = this.#context
     const isBehindNat = view.observedAddress !== undefined
     this.#transfer.serveInTunnel(isBehindNat ? this.#networks.node.tunnelAddressOf(self.id) : undefined)
+    void this.#networks.node.admitTransfers()
   }
 
   #sourceOf (other: OtherNode): Source | undefined {

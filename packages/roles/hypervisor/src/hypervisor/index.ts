@@ -46,7 +46,7 @@ import { Hypervisor } from './hypervisor.ts'
 import { REGISTRY_SECRET } from './images/registry/credentials.ts'
 import { Uploads } from './images/sources/client-files.ts'
 import { PRUNE_MS } from './logs/node-logs.ts'
-import { WIREGUARD_PORT } from './networks/peers.ts'
+import { WIREGUARD_PORT } from './networks/tunnel/peers.ts'
 import { trackView } from './view.ts'
 
 const hypervisor = new Hypervisor()

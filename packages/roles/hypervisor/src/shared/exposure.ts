@@ -8,6 +8,8 @@ export { WIREGUARD_FEATURE } from '@hivemind/contracts'
 
 /** IANA's port for VXLAN (RFC 7348). */
 export const VXLAN_PORT = 4_789
+/** The first and last TCP port of live migrations. This is the range of libvirt, so existing firewall rules fit. */
+export const MIGRATION_PORTS = [49_152, 49_215] as const
 
 const label = z.string().regex(NAMES.label.pattern, `expected ${NAMES.label.expected}`)
 const port = z.int().min(1).max(65_535)
@@ -63,7 +65,7 @@ export const nodePorts = z.object({
 export type NodePorts = z.output<typeof nodePorts>
 
 /** The ports of VXLAN, the agent and its roles, and live migrations. They are reserved even while nothing listens. */
-const RESERVED = [[VXLAN_PORT, VXLAN_PORT], [7_400, 7_499], [49_152, 49_215]] as const
+const RESERVED = [[VXLAN_PORT, VXLAN_PORT], [7_400, 7_499], MIGRATION_PORTS] as const
 const FIRST_UNPRIVILEGED_PORT = 1_024
 
 /** Why no guest can publish this port on any node; null if the port is allowed. */

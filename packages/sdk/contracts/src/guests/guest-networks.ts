@@ -18,8 +18,11 @@ const namedGuest = z.object({
 export type NamedGuest = z.output<typeof namedGuest>
 
 const node = z.object({
-  /** That of WireGuard, in Base64. */
-  publicKey: z.string().regex(/^[A-Za-z0-9+/]{43}=$/).optional(),
+  /**
+   * That of WireGuard, in Base64. If the two spare bits of the last digit are not zero, `wg` refuses its whole command,
+   * with all other peers. An invalid key counts as unknown, so that the node's guests keep their names.
+   */
+  publicKey: z.string().regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/).optional().catch(undefined),
   /** By the id of a peer behind NAT: the port from which its tunnel arrives, if its router has changed that. */
   observedPorts: z.record(z.string(), z.int().min(1).max(65_535)).optional()
 })

@@ -29,6 +29,7 @@ import { NetworkWatch } from './network-watch.ts'
 export interface NetworkSources extends Pick<LookupSources, 'context' | 'guests' | 'changed'> {
   /** The cluster that devices are named after, if that is not the present one. */
   readonly firstCluster?: (present: string) => string
+  readonly transferPort: () => number
 }
 
 const NO_FORWARDS: Forwards = { forwards: [], refused: new Map() }
@@ -57,7 +58,7 @@ export class GuestNetworks {
       cluster: this.#sources.firstCluster?.(cluster.id) ?? cluster.id,
       self: self.id, networks, hasResolvers: net.isUpgraded, forwards: this.#forwards.forwards,
       networkNodes: networkNodes.map(one => ({ ...one, publicKey: net.reports.get(one.node)?.publicKey })),
-      besideNat: nodesBesideNat(net),
+      besideNat: nodesBesideNat(net), transferPort: this.#sources.transferPort(),
       names: () => nameRecords(view, self), dns: () => chosenServers(view), applications: () => applicationsHere(view)
     }
   }
@@ -97,6 +98,7 @@ export class GuestNetworks {
     const { view, log } = this.#sources.context()
     const guests = this.#sources.guests()
     if (guests === null) return // All devices and ports of guests would seem to be left over.
+    const formerFailure = this.node.tunnel.failure
     try {
       this.#planForwards(isRepair)
       await this.node.update(isRepair)
@@ -107,6 +109,9 @@ export class GuestNetworks {
       if (view.networks.length > 0 && message !== this.#failure) log('warn', message)
       this.#failure = message
     }
+    // Without an encrypted network, no problem has this cause.
+    const { failure } = this.node.tunnel
+    if (failure !== null && failure !== formerFailure) log('warn', `the tunnel to other hypervisors fails: ${failure}`)
     this.watch.follow()
   }
 

@@ -73,12 +73,13 @@ export class NetworkWatch {
     signal.addEventListener('abort', () => this.follow(), { once: true })
   }
 
-  /** Watch the networks that the node has now. Without any, or after the end of the role, nothing runs. */
+  /** Watch the node's present networks and tunnel. Without any, or after the end of the role, nothing runs. */
   follow (): void {
     const { context, changed } = this.#sources
     const local = this.#signal.aborted ? [] : this.#node.local
+    const hasTunnel = !this.#signal.aborted && this.#node.tunnel.device !== null
     for (const monitor of this.#monitors) {
-      if (local.length > 0) monitor.keep()
+      if (local.length > 0 || hasTunnel) monitor.keep()
       else monitor.stop()
     }
     const spanning = local.filter(({ network, hosts }) => hosts.size > 0 && network.sealed !== true)

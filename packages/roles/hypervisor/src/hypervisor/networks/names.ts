@@ -31,9 +31,11 @@ export function networkDevices (cluster: string, network: string): NetworkDevice
   return { bridge: name('b'), vxlan: name('x'), gateway: name('g'), gatewayPort: name('p') }
 }
 
+export const tunnelPrefix = (cluster: string): string => `${clusterPrefix(cluster)}w`
+
 /** The WireGuard device. wireguard-go needs a name that no other network namespace of the machine has. */
 export const tunnelDevice = (cluster: string, namespace: string): string =>
-  `${clusterPrefix(cluster)}w${hash(namespace, 7)}`
+  `${tunnelPrefix(cluster)}${hash(namespace, 7)}`
 
 /** The node's end of a gateway's veth pair, among the devices that have a `clusterPrefix`. */
 export const isGatewayDevice = (device: string): boolean => /^.{6}g/.test(device)

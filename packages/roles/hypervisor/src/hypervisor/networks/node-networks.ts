@@ -33,12 +33,12 @@ import {
   type Applications, type ChosenServers, GUEST_ZONE, hostsFile, type NameRecord, type Scope, scopesOf
 } from './resolver/scopes.ts'
 import { Ruleset } from './ruleset.ts'
-import { tunnelProcesses } from './tunnel.ts'
+import { tunnelProcesses } from './tunnel/device.ts'
+import { type FilterState, TunnelFilter } from './tunnel-filter.ts'
 import { cardFailure, damageOf, type HostNetwork, planReconnection } from './watch/damage.ts'
 
 /** What `NodeNetworks` has to know of the cluster. */
-export interface NetworkState {
-  readonly cluster: string
+export interface NetworkState extends FilterState {
   readonly self: string
   readonly networks: readonly Network[]
   /** The nodes in the networks, with their keys for WireGuard, as far as these are known. */
@@ -79,7 +79,8 @@ export class NodeNetworks {
   readonly #resolvers = new Resolvers()
   readonly #rules = new Ruleset()
   readonly forwarding = new Forwarding(this.#rules)
-  readonly tunnel = new NodeTunnel()
+  readonly #tunnelFilter = new TunnelFilter(this.#rules, () => this.#state())
+  readonly tunnel = new NodeTunnel(this.#tunnelFilter)
   #local: readonly LocalNetwork[] = []
   /** The devices as they were seen last. */
   #links: Links = new Map()
@@ -185,7 +186,10 @@ export class NodeNetworks {
   }
 
   async #apply (isRepair: boolean): Promise<void> {
-    if (isRepair) this.#applied = ''
+    if (isRepair) {
+      this.#applied = ''
+      this.#tunnelFilter.invalidate()
+    }
     const { links, local } = await this.#reconcileDevices()
     const { cluster, networks } = this.#state()
     const ports = guestPorts(cluster, links)
@@ -198,6 +202,11 @@ export class NodeNetworks {
     if (local.length === 0) return
     const host = await this.#readHost(links)
     await changeLinks(local.flatMap(one => planReconnection(one, host)))
+  }
+
+  /** Open the present `transferPort` in the tunnel. After a failure, the next repair tries again and reports it. */
+  async admitTransfers (): Promise<void> {
+    await this.#queue.add(async () => await this.#tunnelFilter.refresh()).catch(() => {})
   }
 
   /** Leave all networks to which no guest of this node is connected. */
@@ -308,6 +317,7 @@ export class NodeNetworks {
       const found = await listLinks()
       const needsTunnel = !isLeaving && await this.#connectTunnel(found)
       const links = needsTunnel && !this.tunnel.isReadyIn(found) ? await listLinks() : found
+      if (!needsTunnel) await this.#tunnelFilter.removeAfterTunnel(links)
       const node = { cluster, self, nameServers: getServers() }
       const local = isLeaving ? [] : localNetworks(node, networks, networkNodes, links, this.tunnel.device)
       const removal = planRemoval(cluster, local, links, needsTunnel)

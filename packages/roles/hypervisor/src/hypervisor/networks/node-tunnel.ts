@@ -4,9 +4,10 @@ import { addressesOf, ipFamily } from '@hivemind/role'
 import { hasNetworkTopics } from '../../compat.ts'
 import type { NetworkNode, NetworkView } from '../view.ts'
 import type { Links } from './links.ts'
-import { type TunnelPeer, WIREGUARD_PORT } from './peers.ts'
 import { type ConnectedTunnel, underlayOf } from './plan.ts'
-import { connectPeers, isSetUp, openTunnel } from './tunnel.ts'
+import { connectPeers, isSetUp, openTunnel } from './tunnel/device.ts'
+import type { TunnelFilter } from './tunnel-filter.ts'
+import { type TunnelPeer, WIREGUARD_PORT } from './tunnel/peers.ts'
 import { reachesKernel } from './watch/echo.ts'
 import { NatProbes } from './watch/nat-probes.ts'
 
@@ -37,12 +38,15 @@ export function nodesBesideNat ({ members, reports }: NetworkView): readonly Tun
 
 export class NodeTunnel {
   readonly probes = new NatProbes(reachesKernel)
+  readonly #filter: TunnelFilter
   #device: ConnectedTunnel | null = null
   #failure: string | null = null
   #own: TunnelNode | undefined
   #others: readonly TunnelNode[] = []
   /** By node and advertised address: since when it is known. */
   #hostsSinceMs: ReadonlyMap<string, number> = new Map()
+
+  constructor (filter: TunnelFilter) { this.#filter = filter }
 
   get device (): ConnectedTunnel | null { return this.#device }
 
@@ -77,9 +81,12 @@ export class NodeTunnel {
     this.#own = own
     this.#others = [...nodes.values()].filter(one => one !== own)
     try {
+      // A tunnel that exists needs its filter even if it is no longer wanted, or if wg fails.
+      if (this.#filter.isNeededFor(links)) await this.#filter.apply()
       if (own === undefined) this.#device = null
       else {
         const tunnel = await openTunnel(cluster, underlayOf(own, links).mtu, links)
+        await this.#filter.apply() // A new tunnel gets no peers without it.
         const peers = await connectPeers(tunnel, this.#peersOf(own, links), own.observedAddress !== undefined)
         this.#device = { ...tunnel, peers }
       }

@@ -13,7 +13,7 @@ import {
   type CardDevices, clusterPrefix, isGatewayDevice, isGuestPort, isManagedDevice, isTunnel, type NetworkDevices,
   networkDevices, networkPart
 } from './names.ts'
-import type { ConnectedPeer, Tunnel } from './tunnel.ts'
+import type { ConnectedPeer, Tunnel } from './tunnel/device.ts'
 
 /** Ethernet, IPv4, UDP and VXLAN headers. */
 export const VXLAN_HEADER = 50

@@ -1,10 +1,10 @@
 /** Where a tunnel sends to, what its silence means, and what is reported. test/nat has real routers. */
 import t from 'tap'
 import type { Links } from '../../../src/hypervisor/networks/links.ts'
+import { underlayOf } from '../../../src/hypervisor/networks/plan.ts'
 import {
   addressOf, chooseEndpoint, type DevicePeer, planPeers, type TunnelPeer
-} from '../../../src/hypervisor/networks/peers.ts'
-import { underlayOf } from '../../../src/hypervisor/networks/plan.ts'
+} from '../../../src/hypervisor/networks/tunnel/peers.ts'
 import { NatProbes } from '../../../src/hypervisor/networks/watch/nat-probes.ts'
 import { type PathEnd, tunnelProblems } from '../../../src/hypervisor/networks/watch/problems.ts'
 

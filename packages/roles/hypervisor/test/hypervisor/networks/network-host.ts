@@ -4,7 +4,9 @@
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
 import { dirname } from 'node:path'
 import type { NetworkState, NodeNetworks } from '../../../src/hypervisor/networks/node-networks.ts'
 import type { ChosenServers, NameRecord } from '../../../src/hypervisor/networks/resolver/scopes.ts'
@@ -14,7 +16,7 @@ const PORT = 7_000
 
 /** As it can be sent to this process. */
 export type HostState = Pick<NetworkState, 'cluster' | 'self' | 'networks' | 'networkNodes'> &
-  Partial<Pick<NetworkState, 'hasResolvers' | 'forwards'>> &
+  Partial<Pick<NetworkState, 'hasResolvers' | 'forwards' | 'besideNat' | 'transferPort'>> &
   { readonly names?: readonly NameRecord[], readonly dns?: ChosenServers }
 
 let state: HostState = { cluster: 'C', self: '', networks: [], networkNodes: [] }
@@ -23,7 +25,8 @@ let present: NodeNetworks | null = null
 async function networks (): Promise<NodeNetworks> {
   const { NodeNetworks } = await import('../../../src/hypervisor/networks/node-networks.ts')
   present ??= new NodeNetworks(() => ({
-    hasResolvers: false, forwards: [], ...state, names: () => state.names ?? [], dns: () => state.dns ?? {}
+    hasResolvers: false, forwards: [], transferPort: 0, ...state,
+    names: () => state.names ?? [], dns: () => state.dns ?? {}
   }))
   return present
 }
@@ -59,6 +62,19 @@ const calls = {
     await (await networks()).update(true)
   },
   publicKey: async () => (await networks()).publicKey,
+  tunnelFailure: async () => (await networks()).tunnel.failure,
+  tunnelAddressOf: async (node: string) => (await networks()).tunnelAddressOf(node),
+  admitTransfers: async () => await (await networks()).admitTransfers(),
+  /** Take TCP connections at a port of all addresses. */
+  listen: async (port: number) => { await once(createServer(one => one.destroy()).listen(port, '::'), 'listening') },
+  /** @returns `open`, `silent`, or the code of the error */
+  connect: async (host: string, port: number, timeout: number): Promise<string | undefined> => {
+    const client = connect({ host, port, timeout })
+    return await new Promise<string | undefined>(resolve => {
+      client.on('connect', () => resolve('open')).on('timeout', () => resolve('silent'))
+        .on('error', ({ code }: NodeJS.ErrnoException) => resolve(code))
+    }).finally(() => client.destroy())
+  },
   failures: async () => Object.fromEntries((await networks()).failures),
   isUnfiltered: async () => (await networks()).forwarding.isUnfiltered,
   setPath: async (path: string) => { process.env['PATH'] = path },

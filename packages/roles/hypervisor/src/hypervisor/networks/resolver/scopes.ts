@@ -10,6 +10,8 @@ export const ZONE = 'hive.internal'
 export const GUEST_ZONE = `guest.${ZONE}`
 /** Each resolver listens on one port of this range, since another program may have port 53 of all addresses. */
 export const RESOLVER_PORTS = [7_460, 7_499] as const
+/** A firewall that lets guests ask their resolvers has this port open. The resolvers are at another address. */
+export const PROBE_PORT = RESOLVER_PORTS[1]
 
 export interface Scope {
   /** Sorted by name. The resolver listens in the first. */

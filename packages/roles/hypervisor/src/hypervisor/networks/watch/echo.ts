@@ -7,10 +7,8 @@
 import { randomInt } from 'node:crypto'
 import { createSocket, type RemoteInfo } from 'node:dgram'
 import { connect } from 'node:net'
-import { RESOLVER_PORTS } from '../resolver/scopes.ts'
+import { PROBE_PORT } from '../resolver/scopes.ts'
 
-/** A firewall that lets guests ask their resolvers has this port open. The resolvers are at another address. */
-export const PROBE_PORT = RESOLVER_PORTS[1]
 const [QUESTION, ANSWER] = [1, 2]
 const FIELD_BYTES = 7
 const IP_AND_UDP_BYTES = 28

@@ -1,6 +1,6 @@
 /** Probes the tunnels that have an end behind NAT, and decides what their silence means. */
 import { type NodeTunnels, REPORTED_TUNNELS_MAX } from '@hivemind/contracts'
-import type { Attempt } from '../peers.ts'
+import type { Attempt } from '../tunnel/peers.ts'
 
 /** A tunnel fails after so many silent rounds. It takes fewer to follow a router to a new address. */
 const FAILING_ROUNDS = 6

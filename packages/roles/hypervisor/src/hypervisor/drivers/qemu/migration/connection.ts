@@ -4,11 +4,13 @@
  * QEMU cannot report which port the kernel gave it, so we look for a free one. For the check, see "Fixed newstyle
  * negotiation" in the NBD protocol.
  */
+
 import { getDiffieHellman } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
+import { MIGRATION_PORTS } from '../../../../shared/exposure.ts'
 import type { GuestPlace } from '../../../own-driver.ts'
 import type { Qmp } from '../qmp.ts'
 
@@ -50,8 +52,7 @@ export async function removeCredentials (place: Place, qmp: Qmp): Promise<void> 
   rmSync(directoryOf(place), { recursive: true, force: true })
 }
 
-/** This is the range of libvirt, so that existing firewall rules fit. */
-export const PORTS = { first: 49_152, count: 64 } as const
+export const PORTS = { first: MIGRATION_PORTS[0], count: MIGRATION_PORTS[1] - MIGRATION_PORTS[0] + 1 } as const
 
 /** Ports that a QEMU process is about to take. */
 const promised = new Set<number>()

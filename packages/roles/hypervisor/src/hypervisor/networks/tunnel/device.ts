@@ -7,8 +7,8 @@
  */
 import { readlinkSync } from 'node:fs'
 import { commandLineOf, findProgram, ProgramError, processIds, run } from '@hivemind/system'
-import { changeLinks, enableIpv6, type Links } from './links.ts'
-import { tunnelDevice } from './names.ts'
+import { changeLinks, enableIpv6, type Links } from '../links.ts'
+import { tunnelDevice } from '../names.ts'
 import { addressOf, type DevicePeer, planPeers, type TunnelPeer, WIREGUARD_PORT } from './peers.ts'
 
 /** IPv4, UDP and WireGuard headers. */
