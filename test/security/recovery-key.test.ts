@@ -45,7 +45,7 @@ t.test('the key outlives voters that are demoted, removed, stopped and lost', as
   await fleet.kill('b') // The only voter that has had the key from the first one.
   rmSync(fleet.agent('b').dataDir, { recursive: true })
   await until('a new leader', async () => /^[cd]$/.test((await fleet.agent('c').client.status()).leader?.name ?? ''))
-  t.equal(keyIn(await setSecret(fleet, 'c')), key)
+  t.equal(keyIn(await setSecret(fleet, 'c')), 'no key')
   t.equal(await verify(fleet, 'c', key), 0)
   t.notOk(await isUnseen(fleet, 'c'))
 })
@@ -71,6 +71,18 @@ for (const [absence, cause] of Object.entries(ABSENCES)) {
   })
 }
 
+t.test('the first secret shows the key after init --foreground, which shows none', async t => {
+  const fleet = new Fleet()
+  t.teardown(async () => await fleet.stop())
+  const { address, client } = await fleet.addAgent('a')
+  void fleet.run('a', ['init', '--foreground', '--name', 'a', '--listen', address])
+  await until('its election', async () => (await client.status()).leader !== null)
+  fleet.started('a')
+  t.equal(await verify(fleet, 'a', keyIn(await setSecret(fleet, 'a'))), 0)
+  t.notOk(await isUnseen(fleet, 'a'))
+  t.equal(keyIn(await setSecret(fleet, 'a')), 'no key')
+})
+
 t.test('a key that replaces the one of init is a problem until a rotation', async t => {
   const fleet = new Fleet()
   t.teardown(async () => await fleet.stop())
@@ -82,7 +94,9 @@ t.test('a key that replaces the one of init is a problem until a rotation', asyn
   expectOk(await fleet.run('new', ['backup', 'restore', backup, '--name', 'new', '--listen', address]))
   await fleet.start('new')
   await fleet.leader()
-  t.not(keyIn(await setSecret(fleet, 'new')), key)
+  const replacement = keyIn(await setSecret(fleet, 'new'))
+  t.not(replacement, key)
+  t.equal(await verify(fleet, 'new', replacement), 0)
   t.ok(await isUnseen(fleet, 'new'))
   expectOk(await fleet.run('new', ['secret', 'rotate']))
   t.notOk(await isUnseen(fleet, 'new'))

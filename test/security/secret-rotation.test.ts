@@ -31,14 +31,14 @@ const finished = async (name: string): Promise<unknown> =>
     )
   })
 
-t.test('the first secret shows the key of init, and says so', async t => {
+t.test('the first secret reminds of the key of init, and does not show it', async t => {
   const { address } = await fleet.addAgent('a')
   keys.init = keyIn(expectOk(await fleet.run('a', ['init', '--name', 'a', '--listen', address])))
   fleet.started('a')
   for (const name of ['b', 'c']) await fleet.join(name, 'a', ['--voter'])
   const first = await fleet.run('b', ['secret', 'set', 'token', '--roles', 'fleet'], { input: 'x' })
-  t.equal(keyIn(first), keys.init)
-  t.match(first.stderr, /This is no second key/)
+  t.notMatch(first.stdout + first.stderr, 'hmr_')
+  t.match(first.stderr, /If you do not have it, make a new one: hivemind secret rotate/)
 })
 
 t.test('a role loses a secret only with a warning', async t => {

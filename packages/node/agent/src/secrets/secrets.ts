@@ -29,14 +29,19 @@ export type SecretsOptions = KeyExchangeOptions & RotationOptions
 /** Attempts of a write that conflicts with concurrent writes. */
 const TRIES_MAX = 5
 
-/** The part of an answer that shows a recovery key, when a write is the first to use that key. */
+/** The part of an answer that shows a recovery key, when a write is the first to use a key that nobody has seen. */
 type ShownKey = Pick<SecretWritten, 'recoveryKey' | 'isNewKey'>
 const NO_KEY: ShownKey = { recoveryKey: null }
 
 /** Only an admin is shown a new recovery key. */
 type Writer = 'admin' | 'role'
 
-interface PresentKey { readonly key: Buffer, readonly shown: ShownKey }
+interface PresentKey {
+  readonly key: Buffer
+  readonly shown: ShownKey
+  /** Whether the answer to this write ends the claim that the key is unseen. */
+  readonly endsClaim?: boolean
+}
 
 export class Secrets implements VoterRequests {
   readonly #options: SecretsOptions
@@ -56,7 +61,7 @@ export class Secrets implements VoterRequests {
   async #set (
     { name, value, roles, ...note }: SecretSetRequest, writer: Writer, check: () => void
   ): Promise<SecretWritten> {
-    let shown: ShownKey = NO_KEY
+    let first: PresentKey | undefined
     for (let tries = 1; ; tries++) {
       await this.#catchUp()
       check()
@@ -64,16 +69,17 @@ export class Secrets implements VoterRequests {
       if (before === undefined && value === null) throw unknown(name)
       const from = before?.version ?? 0
       const bytes = value === null ? await this.#open(before as Secret) : Buffer.from(value, 'base64')
-      // The key comes last, because an error after its creation would lose the new recovery key.
+      // The key comes last, because an error after its creation would leave the new recovery key unseen.
       const present = await this.#settledKey(note, writer)
-      if (shown === NO_KEY) shown = present.shown
+      if (first === undefined || present.shown !== NO_KEY) first = present
       const key = keyId(present.key)
       const sealed = seal(present.key, bytes, { name, version: from + 1 })
       const body = { name, from, roles: roles ?? before?.roles ?? [], key, sealed }
       const result = await this.#propose('secret-set', body, note)
       if (result.type === 'applied') {
         const { index, term, epoch, txid } = result
-        return { index, term, epoch, txid, name, version: from + 1, ...shown }
+        if (first.endsClaim === true) await this.#markSeen(first.key, note)
+        return { index, term, epoch, txid, name, version: from + 1, ...first.shown }
       }
       if (result.error.code !== 'HIVE_SECRET_CHANGED' || tries >= TRIES_MAX) throw new HivemindError(result.error)
     }
@@ -220,8 +226,8 @@ export class Secrets implements VoterRequests {
     const unreachable = kept() === undefined ? await this.keys.fetch(id === '' ? [] : [id]) : []
     if (unreachable.length > 0 && id !== '')
       throw locked(`no voter that can be reached has the key; ${unreachable.join(', ')} may have it`)
-    const isUnseen = writer === 'role' || (id === '' && !founderAnswers(control(), unreachable))
-    const unseen = kept() === undefined && isUnseen ? await this.#unseenKey(note) : undefined
+    const staysUnseen = writer === 'role' || (id === '' && !founderAnswers(control(), unreachable))
+    const unseen = kept() === undefined ? await this.#unseenKey(note) : undefined
     // Another write has brought a key meanwhile. Replacing that would void the recovery key that it has shown.
     if (presentSecretKey(control()) !== id) return await this.#presentKey(note, writer)
     const known = kept()
@@ -229,7 +235,17 @@ export class Secrets implements VoterRequests {
     if (known === undefined && unseen !== undefined) keyring.add([unseen])
     const reason = known === undefined ? 'no voter has a key for secrets' : 'the first secret needs a key'
     const key = await this.#replaceKey({ ...note, reason }, known ?? unseen)
-    return { key, shown: { recoveryKey: encodeRecoveryKey(key), isNewKey: known === undefined } }
+    // A key without the claim was shown by `init`, or given to a restore. One with it may be left from a failed write.
+    const isNewKey = control().keys.has(unseenKeyClaim(keyId(key)).key)
+    const recoveryKey = isNewKey ? encodeRecoveryKey(key) : null
+    return { key, shown: { recoveryKey, isNewKey }, endsClaim: isNewKey && !staysUnseen }
+  }
+
+  /** A failure leaves a needless warning, and must not cost the answer that has the recovery key. */
+  async #markSeen (key: Buffer, note: ChangeNote): Promise<void> {
+    await this.#propose('key-released', unseenKeyClaim(keyId(key)), note).catch((error: unknown) => {
+      if (!(error instanceof HivemindError)) throw error
+    })
   }
 
   /** A new key that the admin may never keep. Its claim is written first, so that no voter has the key without it. */

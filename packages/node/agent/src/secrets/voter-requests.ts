@@ -24,9 +24,9 @@ export interface SecretWritten {
   readonly txid: string
   readonly name: string
   readonly version: number
-  /** Only when a key is used for the first time. */
+  /** Only when a key that nobody has seen is used for the first time. */
   readonly recoveryKey: string | null
-  /** Set together with `recoveryKey`; false for the key that `hivemind init` has already shown. */
+  /** Set at the first use of a key; false for the key that `hivemind init` has already shown. */
   readonly isNewKey?: boolean
 }
 

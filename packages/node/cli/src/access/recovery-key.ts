@@ -4,11 +4,16 @@ import type { Context } from '@hivemind/command'
 /** How a recovery key relates to those that were shown before. */
 const KEY_NOTES = {
   first: 'It stays the key of this cluster until "hivemind secret rotate".',
-  same: 'This is no second key: the cluster has had it since "hivemind init". It is not shown again.',
   new: 'It replaces any earlier one, which only older backups need. It is not shown again.',
   /** An agent of 0.1.1 does not tell which it is. */
   unknown: 'If "hivemind init" showed another one, this one counts. It is not shown again.'
 } as const
+
+/** The output of `init` may have gone unread, and a rotation needs no old key. */
+export function recallRecoveryKey ({ progress }: Context): void {
+  progress.hint('To restore secrets from a backup, you need the recovery key that was shown when the cluster was ' +
+    'created. If you do not have it, make a new one: hivemind secret rotate')
+}
 
 /** A recovery key is shown apart from the result, so that nobody overlooks it. */
 export function showRecoveryKey (context: Context, recoveryKey: string | null, which: keyof typeof KEY_NOTES): void {

@@ -8,7 +8,7 @@ import { announce, confirmOnTerminal, readRecoveryKey, readSecretValue } from '@
 import {
   ageText, fields, reasonOf, reasonOption, renderTable, resultOf, showOrWatch, showReply, showWritten, yesOption
 } from '@hivemind/command/output'
-import { showRecoveryKey } from '../../access/recovery-key.ts'
+import { recallRecoveryKey, showRecoveryKey } from '../../access/recovery-key.ts'
 import { acceptsRecoveryKey } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 import { listRoles } from '../../roles/forecast.ts'
@@ -61,7 +61,8 @@ export const secretSet = defineCommand({
       context.progress.print(`warning: ${lost.join(', ')} may not read ${name} any more. To allow it again: ` +
         `hivemind secret set ${name} --keep-value --add-roles ${lost.join()}`)
     }
-    showRecoveryKey(context, recoveryKey, isNewKey === undefined ? 'unknown' : isNewKey ? 'new' : 'same')
+    if (isNewKey === false) recallRecoveryKey(context)
+    else showRecoveryKey(context, recoveryKey, isNewKey === undefined ? 'unknown' : 'new')
     return EXIT.ok
   }
 })

@@ -24,8 +24,7 @@ const secret = z.object({
 export type Secret = z.output<typeof secret>
 
 const recoveryKey = z.string().nullable().meta({
-  description: 'Needed to restore secrets from a backup. It is shown only when a key is made or first used; ' +
-    'otherwise null.'
+  description: 'Needed to restore secrets from a backup. It is shown only once, when the key is new; otherwise null.'
 })
 
 const secretWritten = written
@@ -33,7 +32,7 @@ const secretWritten = written
     secret: z.object({ name: z.string(), version: z.int().min(0) }),
     recoveryKey,
     isNewKey: z.boolean().optional()
-      .meta({ description: 'With a recovery key: false if it is the one of secret-found.' })
+      .meta({ description: 'At the first use of a key: false if it is that of secret-found, which is not shown again.' })
   })
   .meta({ id: 'SecretWritten' })
 
