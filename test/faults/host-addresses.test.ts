@@ -12,7 +12,7 @@ const cleanup = new Cleanup()
 
 t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, async t => {
   t.teardown(() => cleanup.run())
-  const network = new Network(cleanup, ['a', 'b', 'c', 'cards', 'six'])
+  const network = new Network(cleanup, ['a', 'b', 'c', 'cards', 'six', 'lone', 'nat'])
   const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
   cleanup.add(() => fleet.killAll())
   t.teardown(() => fleet.stop())
@@ -49,6 +49,32 @@ t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, as
     t.equal(await addressOf('six', 'six'), '[fd00::5]:7400')
     await fleet.kill('six')
     fleet.agents.delete('six')
+  })
+
+  await t.test('a node without a default route follows its device, also while it is off', async t => {
+    await create('lone', ['init'])
+    await fleet.kill('lone')
+    network.configure('lone', 'address flush dev eth0')
+    network.configure('lone', 'address add 198.19.1.4/24 dev eth0')
+    await fleet.start('lone')
+    t.same((await fleet.agent('lone').client.status()).agent.advertise, ['198.19.1.4:7400'])
+  })
+
+  await t.test('a node reports a lost address that it cannot replace', async () => {
+    network.configure('lone', 'address flush dev eth0')
+    await until('the problem', async () =>
+      (await fleet.agent('lone').client.call('problem-list')).items.some(({ type }) => type === 'address-lost'))
+    await fleet.kill('lone')
+    fleet.agents.delete('lone')
+  })
+
+  await t.test('a node with --advertise that started without a link listens there when it comes', async () => {
+    network.setLink('nat', 'down')
+    const { client } = await create('nat', ['init', '--advertise', 'localhost:7401'])
+    network.setLink('nat', 'up')
+    await until('it to listen', async () => (await client.status()).agent.listen.join().includes(network.ip('nat')))
+    await fleet.kill('nat')
+    fleet.agents.delete('nat')
   })
 
   await t.test('voters that listen on all interfaces find each other after a restart', async t => {

@@ -92,6 +92,11 @@ export class Network {
   /** Run `ip` on a host, such as `address add 198.18.0.9/24 dev eth0`. */
   configure (host: string, command: string): void { runSystem('ip', '-n', this.#space(host), ...command.split(' ')) }
 
+  /** Switch the port of a host's switch off or on, so that its device loses or gets its carrier. */
+  setLink (host: string, state: 'up' | 'down'): void {
+    this.configure(this.#bridgeOf(host), `link set to-${host} ${state}`)
+  }
+
   /** Cut exactly these links, and restore all others. */
   cut (cuts: readonly Cut[]): void {
     for (const host of this.#hosts) {

@@ -112,7 +112,7 @@ export class Agent {
     this.#secrets = new SecretService(context, directory)
     this.#monitor = new Monitor({
       ...context, roleReports: () => this.#roles.reports, https: () => this.#http?.https.view() ?? null,
-      roleStatus: role => this.#roles.status(role), fixedAddresses: () => this.#addresses.fixed,
+      roleStatus: role => this.#roles.status(role), boundAddresses: () => this.#addresses.bound,
       restoreSockets: () => Promise.all([this.#http?.restoreSocket(), this.#lite.restore()]),
       history: () => this.#node, wal, notices: () => switches.notices(kernel.name),
       refusedCopies: () => this.#runtime.copyGuard.refused, rollback: () => this.#diskStamp.rollback(),

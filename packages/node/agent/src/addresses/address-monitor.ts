@@ -1,12 +1,14 @@
 /**
  * Keeps the node listening on an address that this machine has. At startup the agent waits for an address that is not
  * assigned yet, or a port that an earlier process still holds. Afterwards it compares the network interfaces every few
- * seconds. When an address in use is gone, as after a new DHCP lease, it chooses and advertises another.
+ * seconds. When an address in use is gone, as after a new DHCP lease, it chooses and advertises another, if
+ * automatic-address.ts allows one.
  */
 
-import { rmSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
+import { type HostNetwork, readHostNetwork } from '@hivemind/api/host-address'
 import { HivemindError } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
 import type { Input } from '@hivemind/kernel'
@@ -15,20 +17,25 @@ import type { Logger } from '../os/logging.ts'
 import { notifySupervisor } from '../os/readiness.ts'
 import type { Settings } from '../settings.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
+import { deviceOf, type Surroundings } from './automatic-address.ts'
 import type { NatDiscovery } from './nat-discovery.ts'
-import { chooseAddresses, isLoopback, isWildcard, type NodeAddresses, ownAddresses } from './node-addresses.ts'
+import {
+  chooseAddresses, isLoopback, isWildcard, type NodeAddresses, ownAddresses, resolveHost
+} from './node-addresses.ts'
 import type { PeerSearch } from './peer-search.ts'
 import type { ReachabilityCheck } from './reachability.ts'
 
 const INTERVAL_MS = 3_000
+/** Names the device of the automatic address, which may get another address while the machine is off. */
+const DEVICE_FILE = 'address-device'
 
 interface AddressMonitorOptions {
   readonly settings: Settings
-  readonly directory: Pick<DataDirectory, 'nextBoot'>
+  readonly directory: Pick<DataDirectory, 'nextBoot' | 'file' | 'writeFile'>
   readonly runtime: {
     readonly net: Net
     feed (input: Input): void
-    control (): Pick<Control, 'members'>
+    control (): Pick<Control, 'members' | 'resources'>
     listen (): Promise<void>
   }
   readonly log: Pick<Logger, 'info' | 'warn'>
@@ -42,19 +49,22 @@ interface AddressMonitorOptions {
 export class AddressMonitor {
   readonly #options: AddressMonitorOptions
   #addresses: NodeAddresses
+  #device: string | undefined
   #timer: NodeJS.Timeout | undefined
   #failure = ''
 
   constructor (options: AddressMonitorOptions, addresses: NodeAddresses) {
     this.#options = options
     this.#addresses = addresses
+    const path = options.directory.file(DEVICE_FILE)
+    if (existsSync(path)) this.#device = readFileSync(path, 'utf8').trim()
   }
 
   /** The addresses at which other nodes reach this one. */
   get advertise (): readonly string[] { return this.#addresses.advertise }
 
-  /** The addresses that follow from `--listen`, which the agent never replaces by itself. */
-  get fixed (): readonly string[] { return this.#options.settings.listen === null ? [] : this.#addresses.listen }
+  /** The addresses on which this node listens. */
+  get bound (): readonly string[] { return this.#addresses.listen }
 
   /** Why other nodes do not reach this one there; undefined if they do, or if that is not known. */
   get error (): string | undefined { return this.#options.reachability.error }
@@ -95,7 +105,9 @@ export class AddressMonitor {
   async #update (known: readonly string[]): Promise<void> {
     const { settings, directory, runtime, log } = this.#options
     const before = this.#addresses
-    const next = await chooseAddresses(settings, known)
+    const network = readHostNetwork()
+    const next = await chooseAddresses(settings, known, network, resolveHost, this.#surroundings())
+    if (isAutomatic(settings)) this.#rememberDevice(network, next)
     const isMoved = next.advertise.join() !== before.advertise.join()
     if (!isMoved && next.listen.join() === before.listen.join()) return
     await runtime.net.moveTo(next.listen)
@@ -105,9 +117,35 @@ export class AddressMonitor {
     log.info({ before: before.advertise, now: next.advertise }, 'the address of this node has changed')
   }
 
+  #surroundings (): Surroundings {
+    const { runtime } = this.#options
+    const { members, resources } = runtime.control()
+    const others = [...members.values()].filter(({ id }) => id !== runtime.net.self)
+    const floating = [...resources.values()].filter(({ kind }) => kind === 'address')
+    return {
+      device: this.#device,
+      peers: others.flatMap(({ addresses }) => addresses.flatMap(hostOfPeer)),
+      floating: floating.map(({ definition }) => String(definition['ip']))
+    }
+  }
+
+  #rememberDevice (network: HostNetwork, addresses: NodeAddresses): void {
+    const { directory, log, settings } = this.#options
+    const host = hostOf(inUse(settings, addresses)[0] ?? '')
+    const device = isLoopback(host) ? undefined : deviceOf(network, host)
+    if (device === undefined || device === this.#device) return
+    this.#device = device
+    try {
+      directory.writeFile(DEVICE_FILE, `${device}\n`)
+    } catch (error) {
+      // A full disk must not keep the node from listening.
+      log.warn({ device, reason: (error as Error).message }, 'the device of the address was not saved')
+    }
+  }
+
   async #follow (): Promise<void> {
     try {
-      if (!this.#isCurrent()) await this.#update(this.#addresses.advertise)
+      if (!this.#isCurrent()) await this.#update(inUse(this.#options.settings, this.#addresses))
       this.#failure = ''
     } catch (error) {
       // Listing the interfaces takes a file descriptor. The host checks report that there is none.
@@ -123,16 +161,28 @@ export class AddressMonitor {
    * because a better address may have appeared.
    */
   #isCurrent (): boolean {
-    const { settings: { listen, advertise } } = this.#options
+    const { settings } = this.#options
     const present = new Set(ownAddresses())
-    const isChosen = advertise === null && (listen === null || listen.some(address => isWildcard(hostOf(address))))
     const { listen: bound, advertise: advertised } = this.#addresses
-    return [...bound, ...advertise === null ? advertised : []].map(hostOf).every(host =>
-      present.has(host) || isWildcard(host) || isIP(host) === 0 || (isLoopback(host) && !isChosen))
+    return [...bound, ...settings.advertise === null ? advertised : []].map(hostOf).every(host =>
+      present.has(host) || isWildcard(host) || isIP(host) === 0 || (isLoopback(host) && !isAutomatic(settings)))
   }
 }
 
 const hostOf = (address: string): string => splitAddress(address).host
+
+/** Another node may advertise any text, which must not stop this one. */
+function hostOfPeer (address: string): readonly string[] {
+  try { return [hostOf(address)] } catch { return [] }
+}
+
+/** Whether the agent chooses an address by itself, to listen on it or to advertise it. */
+const isAutomatic = ({ listen, advertise }: Settings): boolean =>
+  listen === null || (advertise === null && listen.some(address => isWildcard(hostOf(address))))
+
+/** The addresses of this machine at which peers arrive. Those of `--advertise` may belong to a router. */
+const inUse = (settings: Settings, { listen, advertise }: NodeAddresses): readonly string[] =>
+  settings.advertise === null ? advertise : listen
 
 const LISTEN_RETRY_MS = 500
 /** Errors that may be transient. Others, such as EACCES, need a change of the settings. */

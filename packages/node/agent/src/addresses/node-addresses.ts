@@ -7,9 +7,10 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { DEFAULT_PORT, type HostNetwork, hostAddress, readHostNetwork, withPort } from '@hivemind/api/host-address'
+import { DEFAULT_PORT, type HostNetwork, readHostNetwork, withPort } from '@hivemind/api/host-address'
 import { splitAddress } from '@hivemind/net'
 import type { Settings } from '../settings.ts'
+import { automaticAddress, type Surroundings } from './automatic-address.ts'
 
 export interface NodeAddresses {
   readonly listen: readonly string[]
@@ -29,15 +30,18 @@ export const ownAddresses = (): readonly string[] =>
 
 /**
  * Choose the addresses by the settings and the network of this machine. A known address is kept while the machine has
- * it, and also while the machine has no address at all: it may still wait for its network.
+ * it, and also while the machine has no other that peers can reach: it may still wait for its network.
  *
  * @param known - the addresses that other nodes know
  */
 export async function chooseAddresses (
   { listen, advertise }: Pick<Settings, 'listen' | 'advertise'>, known: readonly string[],
-  network: HostNetwork = readHostNetwork(), resolve: Resolve = resolveHost
+  network: HostNetwork = readHostNetwork(), resolve: Resolve = resolveHost, surroundings: Surroundings = {}
 ): Promise<NodeAddresses> {
-  const reached = (families?: readonly string[]): string => reachedAddress(network, known, families)
+  const reached = (families: readonly string[] = ['IPv4', 'IPv6']): string => {
+    const choice = { ...surroundings, before: externalIps(known, families), mayBeForeign: advertise !== null, families }
+    return automaticAddress(network, choice) ?? '127.0.0.1'
+  }
   const bound: string[] = []
   const usable: string[] = []
   for (const address of listen ?? [withPort(reached(), DEFAULT_PORT)]) {
@@ -54,19 +58,9 @@ export async function chooseAddresses (
   }
 }
 
-function reachedAddress (
-  network: HostNetwork,
-  known: readonly string[],
-  families: readonly string[] = ['IPv4', 'IPv6']
-): string {
-  const before = known
-    .map(address => splitAddress(address).host)
-    .filter(host => !isLoopback(host) && !isWildcard(host) && families.includes(`IPv${isIP(host)}`))
-  const present = Object.values(network.interfaces).flatMap((addresses = []) =>
-    addresses.map(({ address }) => address)
-  )
-  return before.find(host => present.includes(host)) ?? hostAddress(network, families) ?? before[0] ?? '127.0.0.1'
-}
+const externalIps = (addresses: readonly string[], families: readonly string[]): readonly string[] => addresses
+  .map(address => splitAddress(address).host)
+  .filter(host => !isLoopback(host) && !isWildcard(host) && families.includes(`IPv${isIP(host)}`))
 
 export async function resolveHost (host: string): Promise<readonly string[]> {
   const found = await lookup(host, { all: true }).catch(() => [])

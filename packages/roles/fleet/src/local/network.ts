@@ -18,7 +18,7 @@ const addresses = z.array(z.object({
   ifname: z.string(), addr_info: z.array(z.object({ local: z.string().optional() })).default([])
 }))
 
-/** Name of an interface: at most 15 characters. */
+/** Name of an interface: at most 15 characters. `isOwnDevice` in `@hivemind/api/host-address` matches this form. */
 export const interfaceOf = (path: string): string =>
   `hm-${createHash('sha256').update(path).digest('hex').slice(0, 12)}`
 

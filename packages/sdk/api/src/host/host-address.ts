@@ -11,10 +11,18 @@ export { withPort } from '@hivemind/base'
 /** The peer port. */
 export const DEFAULT_PORT = 7400
 
+export interface HostRoute {
+  readonly device: string
+  /** The first address of the network to which the route leads. */
+  readonly destination: string
+  readonly prefix: number
+}
+
 export interface HostNetwork {
   readonly interfaces: Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>
   /** Names of the interfaces with a default route, the preferred one first. */
   readonly defaultRoutes: readonly string[]
+  readonly routes?: readonly HostRoute[]
 }
 
 /** The tables list the default route early; a router may have a million others. */
@@ -22,38 +30,62 @@ const ROUTES_BYTES_MAX = 256 * 1024
 const ROUTE_UP = 0x1
 const ROUTE_REJECT = 0x200
 
-export const readHostNetwork = (): HostNetwork => ({
-  interfaces: networkInterfaces(),
-  defaultRoutes: defaultRoutes(readRoutes('/proc/net/route'), readRoutes('/proc/net/ipv6_route'))
-})
+/** Whether hivemind has made a device, for a network of guests or for the local machines of a pool. */
+export const isOwnDevice = (device: string): boolean =>
+  /^(hn[0-9a-z]{4}[a-z][0-9a-z]{7}|hm-[0-9a-f]{12})$/.test(device)
+
+export function readHostNetwork (): HostNetwork {
+  const routes = parseRoutes(readRoutes('/proc/net/route'), readRoutes('/proc/net/ipv6_route'))
+  return { interfaces: networkInterfaces(), defaultRoutes: defaultDevices(routes), routes }
+}
 
 /** @returns the interfaces with a default route, IPv4 before IPv6, and by metric */
-export function defaultRoutes (ipv4: string, ipv6: string): readonly string[] {
-  const four = ipv4.split('\n').map(line => line.split(/\s+/)).flatMap(fields => {
-    const [name = '', destination, , flags = '', , , metric, mask] = fields
-    return destination === '00000000' && mask === '00000000' ? [{ name, flags, metric: Number(metric) }] : []
-  })
-  const six = ipv6.split('\n').map(line => line.trim().split(/\s+/)).flatMap(fields => {
-    const [destination = '', length, , , , metric = '', , , flags = '', name = ''] = fields
-    return /^0{32}$/.test(destination) && length === '00' ? [{ name, flags, metric: Number.parseInt(metric, 16) }] : []
-  })
-  const usable = [four, six].flatMap(routes => routes
-    .filter(({ flags }) => (Number.parseInt(flags, 16) & (ROUTE_UP | ROUTE_REJECT)) === ROUTE_UP)
-    .sort((one, other) => one.metric - other.metric))
-  return [...new Set(usable.map(({ name }) => name))]
+export const defaultRoutes = (ipv4: string, ipv6: string): readonly string[] => defaultDevices(parseRoutes(ipv4, ipv6))
+
+const defaultDevices = (routes: readonly HostRoute[]): readonly string[] =>
+  [...new Set(routes.filter(({ prefix }) => prefix === 0).map(({ device }) => device))]
+
+/** @returns the usable routes of both tables, IPv4 before IPv6, and by metric */
+export function parseRoutes (ipv4: string, ipv6: string): readonly HostRoute[] {
+  const tables = [ipv4.split('\n').flatMap(parseIpv4Row), ipv6.split('\n').flatMap(parseIpv6Row)]
+  return tables.flatMap(rows => rows
+    .filter(({ flags }) => (flags & (ROUTE_UP | ROUTE_REJECT)) === ROUTE_UP)
+    .sort((one, other) => one.metric - other.metric)
+    .map(({ route }) => route))
+}
+
+interface RouteRow { readonly route: HostRoute, readonly flags: number, readonly metric: number }
+
+const fromHex = (text: string): number => Number.parseInt(text, 16)
+
+/** Addresses have the byte order of the CPU, which is little-endian on all supported ones. */
+function parseIpv4Row (line: string): readonly RouteRow[] {
+  const [device = '', network = '', , flags = '', , , metric, mask = ''] = line.split(/\s+/)
+  if (![network, mask].every(field => /^[0-9A-F]{8}$/.test(field))) return []
+  const destination = Buffer.from(network, 'hex').reverse().join('.')
+  const prefix = fromHex(mask).toString(2).replaceAll('0', '').length
+  return [{ route: { device, destination, prefix }, flags: fromHex(flags), metric: Number(metric) }]
+}
+
+function parseIpv6Row (line: string): readonly RouteRow[] {
+  const [network = '', length = '', , , , metric = '', , , flags = '', device = ''] = line.trim().split(/\s+/)
+  if (!/^[0-9a-f]{32}$/.test(network)) return []
+  const destination = network.replace(/.{4}(?!$)/g, '$&:')
+  return [{ route: { device, destination, prefix: fromHex(length) }, flags: fromHex(flags), metric: fromHex(metric) }]
 }
 
 /**
  * The preferred address for other machines: on the interface of the default route, IPv4 before IPv6. Link-local IPv4
  * addresses come last, and link-local IPv6 addresses are never used, since they are ambiguous without an interface.
  *
- * @returns null when the machine has only loopback addresses
+ * @returns null when the machine has addresses only on loopback and on hivemind's own devices
  */
 export function hostAddress (
   { interfaces, defaultRoutes: routes }: HostNetwork = readHostNetwork(),
   families: readonly string[] = ['IPv4', 'IPv6']
 ): string | null {
   const ranked = Object.entries(interfaces).flatMap(([name, addresses = []]) => {
+    if (isOwnDevice(name)) return []
     const route = routes.indexOf(name)
     return addresses
       .filter(({ internal, family, address }) => !internal && families.includes(family) && !/^fe[89ab]/i.test(address))

@@ -20,7 +20,7 @@ const READING_MS = 14_500
 export interface HostWatchOptions extends AgentContext {
   readonly https: () => { readonly certificate: string } | null
   readonly history: () => HistorySource
-  readonly fixedAddresses: () => readonly string[]
+  readonly boundAddresses: () => readonly string[]
   readonly restoreSockets: () => Promise<unknown>
 }
 
@@ -34,7 +34,7 @@ export class HostWatch {
   #dueMs = 0
 
   constructor (options: HostWatchOptions) {
-    const { kernel, runtime, dataDirectory, https, history, fixedAddresses, restoreSockets, log } = options
+    const { kernel, runtime, dataDirectory, https, history, boundAddresses, restoreSockets, log } = options
     const directory = new DataDirectoryCheck(dataDirectory)
     const route = new DefaultRouteCheck()
     const [clock, tokens, programs] = [new ClockCheck(options), new TokenCheck(), new ProgramCheck(dataDirectory)]
@@ -45,7 +45,7 @@ export class HostWatch {
         if ((await directory.findings(kernel.name)).length === 0) await restoreSockets()
         return []
       },
-      'the addresses': async () => ifRepeated(addressFindings(kernel.name, await lostAddresses(fixedAddresses()))),
+      'the addresses': async () => ifRepeated(addressFindings(kernel.name, await lostAddresses(boundAddresses()))),
       'the default route': () => ifRepeated(route.findings(kernel.name)),
       'what can run out': async () => {
         this.#low = lowSupplies(await readSupplies(dataDirectory), this.#low)

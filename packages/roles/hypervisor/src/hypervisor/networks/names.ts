@@ -1,8 +1,8 @@
 /**
  * Names of network devices: at most 15 characters, derived from ids, so that they are found again after a crash. Pure.
  *
- * A name has a prefix of six characters, a letter for the kind of device, and a hash. The firewall rules and
- * `isNetworkDevice` in `shared/network.ts` match this form.
+ * A name has a prefix of six characters, a letter for the kind of device, and a hash. The firewall rules,
+ * `isNetworkDevice` in `shared/network.ts` and `isOwnDevice` in `@hivemind/api/host-address` match this form.
  *
  * Nodes that share a network namespace, as in a lab, also share the bridges of their cluster.
  */
