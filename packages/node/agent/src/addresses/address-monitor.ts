@@ -165,7 +165,7 @@ export class AddressMonitor {
     const present = new Set(ownAddresses())
     const { listen: bound, advertise: advertised } = this.#addresses
     return [...bound, ...settings.advertise === null ? advertised : []].map(hostOf).every(host =>
-      present.has(host) || isWildcard(host) || isIP(host) === 0 || (isLoopback(host) && !isAutomatic(settings)))
+      isLoopback(host) ? !isAutomatic(settings) : present.has(host) || isWildcard(host) || isIP(host) === 0)
   }
 }
 
