@@ -28,6 +28,8 @@ t.pass()`,
   'starts.ts': running('sleep infinity 2>&- & echo $! > pid'),
   'hides-a-process.ts': running('root=$PWD; cd $TMPDIR; setsid env -i sh -c "echo \\$\\$ > $root/pid; exec sleep infinity" >&- 2>&- &' +
     ' until test -s $root/pid; do sleep 0.01; done'),
+  'contains.ts': running(`(cd /; env -i sh -c 'echo $$; exec sleep infinity'; true) > pid 2>&- &
+    until grep -qs ^sleep /proc/$(cat pid)/cmdline; do sleep 0.01; done`),
   'mounts.ts': running(`cd $TMPDIR; mkdir point; mount -t tmpfs none point; truncate -s 1M disk; losetup --find disk
     ip netns add hm-$PPID-a; echo $TMPDIR hm-$PPID-a > $OLDPWD/names`),
   'hangs.ts': running('setsid sleep infinity >&- 2>&- & echo $! $TMPDIR > names; exec sleep infinity'),
@@ -91,6 +93,13 @@ for (const [file, what] of [['starts.ts', 'has its output'], ['hides-a-process.t
     await until('the end of the process', async () => !isAlive(pid))
   })
 }
+
+t.test('a process is killed if only its parent refers to the file, as with a container', async t => {
+  const { root, events } = await results(t, [[['contains.ts']]])
+  const pid = Number(readFileSync(join(root, 'pid'), 'utf8'))
+  t.ok(failuresIn(events).includes(`left behind: process ${pid}: sleep infinity`))
+  await until('the end of the process', async () => !isAlive(pid))
+})
 
 t.test('a file is not blamed for what another one leaves behind', async t => {
   const { events } = await results(t, [[['starts.ts']], [['passes.ts']]])

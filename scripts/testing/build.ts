@@ -19,7 +19,8 @@ export function buildPackages (root: string): void {
   const bundler = join(root, 'scripts', 'bundle.ts')
   const ours = PACKAGE_FOLDERS.flatMap(folder => filesUnder(join(root, folder, 'src')))
   const sources = [bundler, join(root, 'package-lock.json'), ...ours]
-  const bundledMs = modifiedMs(join(root, folderOfPackage('agent'), 'bundle', 'main.js'))
+  // The bundler writes this file last, so an interrupted build is repeated.
+  const bundledMs = modifiedMs(join(root, folderOfPackage('cli'), 'bundle', 'main.js'))
   if (sources.every(path => modifiedMs(path) < bundledMs)) return
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
   for (const words of [[compiler, '-b', '--noCheck'], [bundler]]) {

@@ -7,6 +7,7 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
+import { listProcesses, type ProcessEntry, signalProcess, withDescendants } from '../setup/processes.js'
 
 /** What belongs to one run of a test file. */
 export interface Owner {
@@ -19,6 +20,8 @@ export interface Owner {
 interface Leftover { readonly text: string, readonly remove: () => void }
 
 const POLL_MS = 100
+/** A process that waits for a frozen disk does not end, however often it is killed. */
+const ROUNDS_MAX = 20
 
 /**
  * @param graceMs - for processes that are ending, such as the roles of an agent that was killed
@@ -31,8 +34,14 @@ export async function removeLeftovers (owner: Owner, graceMs: number): Promise<s
     await delay(POLL_MS)
     found = leftoversOf(owner)
   }
-  for (const { remove } of found) remove()
-  return found.map(({ text }) => text)
+  const lines = found.map(({ text }) => text)
+  // A running agent may start or mount more between the search and its end.
+  for (let round = 0; found.length > 0 && round < ROUNDS_MAX; round++) {
+    for (const { remove } of found) remove()
+    await delay(POLL_MS)
+    found = leftoversOf(owner)
+  }
+  return lines
 }
 
 /** In the order in which they can be removed. */
@@ -41,21 +50,25 @@ const leftoversOf = (owner: Owner): Leftover[] =>
 
 const mentions = ({ paths }: Owner, text: string): boolean => paths.some(path => text.includes(path))
 
-/** Most processes inherit the temporary folder as a variable. Roles do not, but work in a folder below it. */
-const processesOf = (owner: Owner): Leftover[] => namesIn('/proc').filter(name => /^\d+$/.test(name)).flatMap(pid => {
-  const command = textOf(`/proc/${pid}/cmdline`)
-  if (command === '') return [] // A thread of the kernel, or a zombie.
-  const temporary = textOf(`/proc/${pid}/environ`).split('\0').find(variable => variable.startsWith('TMPDIR=')) ?? ''
-  const place = `${attempt(() => readlinkSync(`/proc/${pid}/cwd`), '')} ${command}`
-  if (!mentions(owner, temporary) && (!mentions(owner, place) || hasTerminal(pid))) return []
-  return {
-    text: `process ${pid}: ${command.replaceAll('\0', ' ').trim().slice(0, 200)}`,
-    remove: () => { attempt(() => process.kill(Number(pid), 'SIGKILL'), true) }
-  }
-})
+/** Nothing in a container refers to the folders, but its parent conmon does. */
+function processesOf (owner: Owner): Leftover[] {
+  const all = listProcesses()
+  const own = all.filter(entry => refersTo(owner, entry)).map(({ pid }) => pid)
+  return withDescendants(own, all).map(pid => ({
+    text: `process ${pid}: ${textOf(`/proc/${pid}/cmdline`).replaceAll('\0', ' ').trim().slice(0, 200)}`,
+    remove: () => signalProcess(pid, 'SIGKILL')
+  }))
+}
 
-/** A developer may be looking at the files of a test. */
-const hasTerminal = (pid: string): boolean => textOf(`/proc/${pid}/stat`).split(') ').at(-1)?.split(' ')[4] !== '0'
+/** Most processes inherit the temporary folder as a variable. Roles do not, but work in a folder below it. */
+function refersTo (owner: Owner, { pid, hasTerminal }: ProcessEntry): boolean {
+  const command = textOf(`/proc/${pid}/cmdline`)
+  if (command === '') return false // A thread of the kernel, or a zombie.
+  const temporary = textOf(`/proc/${pid}/environ`).split('\0').find(variable => variable.startsWith('TMPDIR=')) ?? ''
+  if (mentions(owner, temporary)) return true
+  // A developer may be looking at the files of a test.
+  return !hasTerminal && mentions(owner, `${attempt(() => readlinkSync(`/proc/${pid}/cwd`), '')} ${command}`)
+}
 
 const mountsOf = (owner: Owner): Leftover[] => textOf('/proc/self/mountinfo').split('\n')
   .map(line => line.split(' ')[4] ?? '')

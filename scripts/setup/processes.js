@@ -1,0 +1,46 @@
+/** The tree of processes, also for scripts that run before anything is installed. Reads /proc; sends signals. */
+// @ts-check
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+
+/** @typedef {{ pid: number, parent: number, group: number, hasTerminal: boolean }} ProcessEntry */
+
+/** @returns {ProcessEntry[]} none on a system without /proc */
+export function listProcesses () {
+  const names = existsSync('/proc') ? readdirSync('/proc') : []
+  return names.filter(name => /^\d+$/.test(name)).flatMap(name => readProcess(Number(name)) ?? [])
+}
+
+/**
+ * @param {number} pid
+ * @returns {ProcessEntry | undefined} undefined if it has ended
+ */
+function readProcess (pid) {
+  try {
+    const line = readFileSync(`/proc/${pid}/stat`, 'utf8')
+    const [, parent, group, , terminal] = line.slice(line.lastIndexOf(')') + 2).split(' ') // See proc_pid_stat(5).
+    return { pid, parent: Number(parent), group: Number(group), hasTerminal: terminal !== '0' }
+  } catch {
+    return undefined
+  }
+}
+
+/**
+ * @param {readonly number[]} pids
+ * @param {readonly ProcessEntry[]} processes
+ * @returns {number[]} the given pids, then their children, and so on
+ */
+export function withDescendants (pids, processes) {
+  const found = new Set(pids)
+  for (const ancestor of found) {
+    for (const { pid, parent } of processes) if (parent === ancestor) found.add(pid)
+  }
+  return [...found]
+}
+
+/**
+ * @param {number} pid
+ * @param {NodeJS.Signals} signal
+ */
+export function signalProcess (pid, signal) {
+  try { process.kill(pid, signal) } catch { /* It has ended, or belongs to another account. */ }
+}
