@@ -3,14 +3,14 @@
  * ports, single ones and ranges in turn.
  */
 import t from 'tap'
-import { freePort } from '../../test/support/ports.ts'
+import { freePort, RANGE_SIZE } from '../../test/support/ports.ts'
 
 const ROW = 11
 
 t.test('ports of a range are not given out again', async t => {
   const given = new Set<number>()
   let count = 0
-  while (count < 4_500) {
+  while (count < 0.9 * RANGE_SIZE) {
     const [row, one] = [await freePort(ROW), await freePort()]
     for (let at = 0; at < ROW; at++) given.add(row + at)
     given.add(one)

@@ -6,18 +6,20 @@
  */
 import { connect, createServer } from 'node:net'
 
-const FIRST = 10_000
-const EACH = 5_000
-/** Number of parallel test files with separate ranges; tap numbers them. */
-const FILES = 4
+/** So many workers of the runner may start real agents. `TAP_JOB_ID` numbers them, and each has a range of ports. */
+export const SCENARIOS_AT_ONCE = 4
 
-const first = FIRST + Number(process.env['TAP_JOB_ID'] ?? 0) % FILES * EACH
-let next = process.pid % EACH // An earlier run of this file may still use some ports.
+const FIRST = 10_000
+const END = 30_000
+export const RANGE_SIZE = Math.floor((END - FIRST) / SCENARIOS_AT_ONCE)
+
+const first = FIRST + Number(process.env['TAP_JOB_ID'] ?? 0) % SCENARIOS_AT_ONCE * RANGE_SIZE
+let next = process.pid % RANGE_SIZE // An earlier run of this file may still use some ports.
 
 /** A free port. @param count - size of the range whose first port is returned */
 export async function freePort (count = 1): Promise<number> {
   while (true) {
-    if (next + count > EACH) next = 0
+    if (next + count > RANGE_SIZE) next = 0
     const port = first + next
     next += count
     const free = await Promise.all(Array.from({ length: count }, (_, at) => isFree(port + at)))
