@@ -37,6 +37,55 @@ export const ROLES: readonly Mutant[] = [
     becomes: 'const isGood = share'
   },
   {
+    id: 'role-deployer-space-of-serving-replicas-is-free', rows: ['R4'],
+    file: 'releases/space/fit.ts', test: 'disk-space',
+    bug: 'an update counts on the disks of the release that serves',
+    text: 'release > app.serving',
+    becomes: 'release >= app.serving'
+  },
+  {
+    id: 'role-deployer-space-of-unplaced-replicas-is-free', rows: ['R4'],
+    file: 'releases/space/fit.ts', test: 'disk-space',
+    bug: 'an update counts on disks that no node has made',
+    text: ' && node !== undefined',
+    becomes: ' && node !== null'
+  },
+  {
+    id: 'role-deployer-space-is-held-for-updates', rows: ['R4'],
+    file: 'releases/space/fit.ts', test: 'disk-space',
+    bug: 'an update holds space as if it were a new application',
+    text: 'app.serving === 0 && ',
+    becomes: ''
+  },
+  {
+    id: 'role-deployer-space-is-held-after-a-failure', rows: ['R4'],
+    file: 'releases/space/fit.ts', test: 'disk-space',
+    bug: 'a first release that has failed still holds space',
+    text: 'isUnderway(app) &&',
+    becomes: '(isUnderway(app) || app.wanted > 0) &&'
+  },
+  {
+    id: 'role-deployer-space-is-held-during-a-removal', rows: ['R4'],
+    file: 'releases/space/fit.ts', test: 'disk-space',
+    bug: 'a new application that is being removed still holds space',
+    text: ' && app.removing !== true',
+    becomes: ''
+  },
+  {
+    id: 'role-deployer-copy-that-broke-is-untouched', rows: ['R3'],
+    file: 'state/stops.ts', test: 'orders',
+    bug: 'a service starts on a copy that has ended as broken',
+    text: 'exitCode !== COPY_EXIT.untouched',
+    becomes: '(exitCode ?? 0) < COPY_EXIT.broken'
+  },
+  {
+    id: 'role-deployer-copy-is-mended-by-a-failed-one', rows: ['R3'],
+    file: 'state/stops.ts', test: 'orders',
+    bug: 'a repetition that has failed completes a broken copy',
+    text: "one.state === 'succeeded' && ",
+    becomes: ''
+  },
+  {
     id: 'role-dns-accepts-old-signatures', rows: ['R1'], file: 'tsig.ts',
     bug: 'a recorded request for a zone transfer works for ever',
     text: 'return Math.abs(now - tsig.signedAt) > tsig.fudge ? invalid',
@@ -98,6 +147,20 @@ export const ROLES: readonly Mutant[] = [
     becomes: ''
   },
   {
+    id: 'role-hypervisor-copy-that-broke-is-untouched', rows: ['R3'],
+    file: 'hypervisor/drivers/container/copy/copy.ts', test: 'copy-exit',
+    bug: 'a copy that broke off says that it has written nothing',
+    text: ': COPY_EXIT.broken',
+    becomes: ': COPY_EXIT.untouched'
+  },
+  {
+    id: 'role-hypervisor-copy-that-never-began-is-broken', rows: ['R3'],
+    file: 'hypervisor/drivers/container/copy/copy.ts', test: 'copy-exit',
+    bug: 'a refused copy keeps its service from starting',
+    text: '? COPY_EXIT.untouched',
+    becomes: '? COPY_EXIT.broken'
+  },
+  {
     id: 'role-nginx-matches-the-start-of-a-segment', rows: ['R5'], file: 'routes/match.ts',
     bug: 'the route of /api also gets /apiary',
     text: '(?:/(?<hive_rest>',
@@ -120,6 +183,41 @@ export const ROLES: readonly Mutant[] = [
     bug: 'a problem is reported as ended because its node cannot be reached',
     text: '(nodes.length > 0 && nodes.every',
     becomes: '(nodes.length < 0 && nodes.every'
+  },
+  {
+    id: 'role-notifier-heartbeat-ignores-the-quorum', rows: ['R3'],
+    file: 'heartbeat.ts', test: 'notifier',
+    bug: 'the heartbeat goes on after a failed quorum read',
+    text: '() => false',
+    becomes: '() => true'
+  },
+  {
+    id: 'role-notifier-heartbeat-forgets-a-bad-url', rows: ['R3'],
+    file: 'heartbeat.ts', test: 'notifier',
+    bug: 'the problem of a heartbeat without a valid URL ends by itself',
+    text: ' || this.#ping === undefined',
+    becomes: ''
+  },
+  {
+    id: 'role-notifier-heartbeat-retries-late', rows: ['R3'],
+    file: 'heartbeat.ts', test: 'notifier',
+    bug: 'one lost heartbeat makes the monitor raise its alarm',
+    text: 'nowMs + RETRY_MS',
+    becomes: 'nowMs + RETRY_MS + PERIOD_MS'
+  },
+  {
+    id: 'role-notifier-heartbeat-needs-a-channel', rows: ['R3'],
+    file: 'holder.ts', test: 'notifier',
+    bug: 'a cluster without a channel for notices sends no heartbeat',
+    text: 'isCutOff = used.length > 0 && ',
+    becomes: 'isCutOff = '
+  },
+  {
+    id: 'role-notifier-heartbeat-needs-all-channels', rows: ['R3'],
+    file: 'holder.ts', test: 'notifier',
+    bug: 'the heartbeat stops although one channel works',
+    text: 'used.every(({ failure }) => nowMs',
+    becomes: 'used.some(({ failure }) => nowMs'
   },
   {
     id: 'role-ssh-proxy-opens-its-own-addresses', rows: ['R1'], file: 'ssh-proxy/gate/targets.ts',

@@ -43,7 +43,8 @@ async function start (
     })
   )
   let now = 0
-  const node = harness(notifierRole(new NotifierHolder(() => now)), {
+  const holder = new NotifierHolder(() => now)
+  const node = harness(notifierRole(holder), {
     config, secrets: { 'hivemind-webhook': `http://ann:p%40ss@127.0.0.1:${port}/key\r\n`, ...secrets }
   })
   t.teardown(async () => await node.stop())
@@ -56,7 +57,7 @@ async function start (
       for (const timer of timers) await node.run(timer)
     return hook.bodies.slice(before).flatMap(({ notices }) => notices.map(one => `${one['state']} ${one['type']}`))
   }
-  return { node, hook, during }
+  return { node, holder, hook, during }
 }
 
 t.test('a problem that lasts is sent once, again when it gets worse, and so is its end', async t => {
@@ -264,13 +265,13 @@ t.test('an idle channel is checked each hour, without a message', async t => {
   t.match(await node.problems(), { length: 1, 0: { type: 'not-sent', cause: /webhook: .*ECONNREFUSED/ } })
 })
 
-async function startWithMonitor (t: Test) {
+async function startWithMonitor (t: Test, options: Parameters<typeof start>[1] = {}) {
   const monitor = { status: 200, body: 'OK', calls: [] as string[] }
   const port = await listen(t, createHttpServer(({ method, url }, response) => {
     monitor.calls.push(`${method} ${url}`)
     response.writeHead(monitor.status, { connection: 'close' }).end(monitor.body)
   }))
-  const started = await start(t, { timers: ['every.notices', 'every.heartbeat'] })
+  const started = await start(t, { ...options, timers: ['every.notices', 'every.heartbeat'] })
   await started.during(5, [])
   await started.node.setSecret('hivemind-heartbeat', `http://127.0.0.1:${port}/KEY?status=up\n`).settled()
   async function callsIn (seconds: number, problems: readonly ClusterProblem[] = []): Promise<string[]> {
@@ -312,4 +313,42 @@ t.test('the heartbeat stops when no channel has accepted notices for ten minutes
   t.same(await callsIn(120, [ROUTE]), [])
   hook.status = 204
   t.not((await callsIn(65, [ROUTE])).length, 0)
+})
+
+t.test('the heartbeat stops when a quorum read fails, before the node knows that it is cut off', async t => {
+  const { node, holder, callsIn } = await startWithMonitor(t)
+  const beat = holder.beat.bind(holder)
+  holder.beat = async context => await beat({ ...context, refresh: async () => { throw new Error('no quorum') } })
+  t.same(await callsIn(60), [])
+  t.same(await node.problems(), [], 'the monitor is not blamed')
+  holder.beat = beat
+  t.equal((await callsIn(5)).length, 1)
+})
+
+t.test('a refused heartbeat is repeated every 15 seconds', async t => {
+  const { monitor, callsIn } = await startWithMonitor(t)
+  monitor.status = 503
+  t.equal((await callsIn(60)).length, 4)
+})
+
+t.test('a heartbeat whose secret is no URL stays a problem, and the former URL is not called', async t => {
+  const { node, callsIn } = await startWithMonitor(t)
+  await callsIn(5)
+  await node.setSecret('hivemind-heartbeat', 'nonsense').settled()
+  t.same(await callsIn(120), [])
+  t.same((await node.problems()).map(({ type }) => type), ['heartbeat-fails'])
+})
+
+t.test('the heartbeat needs no channel for notices', async t => {
+  const { node, callsIn } = await startWithMonitor(t)
+  await node.setSecret('hivemind-webhook', null).settled()
+  t.equal((await callsIn(180, [ROUTE])).length, 4)
+})
+
+t.test('the heartbeat goes on while one of two channels accepts notices', async t => {
+  const port = await listen(t, createServer(socket => socket.end('554 no service\r\n')))
+  const secrets = { 'hivemind-smtp': `smtp://127.0.0.1:${port}` }
+  const { node, callsIn } = await startWithMonitor(t, { config: { mail: mailTo('ops') }, secrets })
+  t.equal((await callsIn(900, [ROUTE])).length, 20)
+  t.same((await node.problems()).map(({ type }) => type), ['not-sent'])
 })

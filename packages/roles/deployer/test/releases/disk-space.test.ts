@@ -4,8 +4,10 @@ import {
 } from '@hivemind/contracts'
 import t from 'tap'
 import { initialConfig } from '../../src/config.ts'
+import { APP } from '../../src/kinds.ts'
+import { TAGS } from '../../src/state/names.ts'
 import { trackState } from '../../src/view.ts'
-import { Deployer, type Services } from '../deployer.ts'
+import { Deployer, OPERATOR, type Services } from '../deployer.ts'
 
 const GIB = 1_024
 const { ext4, btrfs } = GROWTH_FEATURES
@@ -105,3 +107,47 @@ t.test('app scale may use the floor, refuses more, and shrinks on a full node', 
   offer(deployer, [{ freeGiB: 0 }])
   t.has(await scale(2), { changed: true })
 })
+
+const LARGE = { container: { diskMiB: 4 * GIB } }
+
+/** Give the application a replica of `web` with a large disk. @param parent - its node; empty if it has none yet */
+function addReplica (deployer: Deployer, release: number, parent: string): void {
+  const tags = { 'hivemind-app': 'shop', [TAGS.service]: 'web', [TAGS.release]: String(release) }
+  deployer.put('vm', `shop.web.${release}.1`, { replica: {}, disks: [{ name: 'root', sizeMiB: 4 * GIB }] }, tags)
+  deployer.role.apply({ resources: deployer.role.resources.map(row => row.kind === 'vm' ? { ...row, parent } : row) })
+}
+
+for (const [what, release, node, isFreed] of [
+  ['of a failed release', 2, 'a', true], ['that serves', 1, 'a', false], ['that has no node', 2, '', false]
+] as const) {
+  t.test(`an update ${isFreed ? 'may' : 'cannot'} count on the disk of a replica ${what}`, async t => {
+    const deployer = cluster([HALF])
+    await deployer.deploy({ web: web(LARGE) })
+    await deployer.apply({ web: web({ ...LARGE, content: 'v2' }) })
+    deployer.end('rolled-back')
+    addReplica(deployer, release, node)
+    offer(deployer, [{ freeGiB: 1 }])
+    const { refusals } = await deployer.plan({ web: web({ ...LARGE, content: 'v3' }) })
+    t.match(refusals.join(), isFreed ? /^$/ : /needs 4.0 GiB of disk/)
+  })
+}
+
+const ENDS_OF_PROMISES: Readonly<Record<string, (deployer: Deployer) => void | Promise<void>>> = {
+  'has failed': deployer => deployer.end('rolled-back'),
+  'is being removed': deployer => deployer.put(APP.name, 'shop', { ...deployer.app(), removing: true }),
+  'has taken its disk': deployer => addReplica(deployer, 1, 'a'),
+  'is only updated': async deployer => {
+    deployer.end('succeeded')
+    await deployer.apply({ web: web({ ...LARGE, content: 'v2' }) })
+  }
+}
+for (const [what, happen] of Object.entries(ENDS_OF_PROMISES)) {
+  t.test(`no space is held for an application that ${what}`, async t => {
+    const deployer = cluster([HALF])
+    const refusals = async () => (await deployer.plan({ web: web(LARGE) }, OPERATOR, 'blog')).refusals.join()
+    await deployer.apply({ web: web(LARGE) })
+    t.match(await refusals(), /about to take 4.0 GiB/)
+    await happen(deployer)
+    t.equal(await refusals(), '')
+  })
+}

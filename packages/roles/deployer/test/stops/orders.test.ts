@@ -103,6 +103,8 @@ const COPIES: ReadonlyArray<readonly [string, ReadonlyArray<readonly [string, Pa
   ['has broken off', [['/data', BROKEN]], /has broken off: repeat it/],
   ['has broken off before another one', [['/data/a', BROKEN], ['/data/b', COMPLETE]], /\/data\/a has broken off/],
   ['has broken off after a rehearsal', [['/data', COMPLETE], ['/data', BROKEN]], /has broken off/],
+  ['has ended as broken', [['/data', { ...BROKEN, exitCode: COPY_EXIT.broken }]], /has broken off/],
+  ['was repeated in vain', [['/data', BROKEN], ['/data', { state: 'missed' }]], /has broken off/],
   ['was repeated', [['/data', BROKEN], ['data/', COMPLETE]]],
   ['has written nothing', [['/data', { ...BROKEN, exitCode: COPY_EXIT.untouched }]]],
   ['never had a container', [['/data', { state: 'missed' }]]]
