@@ -28,6 +28,8 @@ t.pass()`,
   'starts.ts': running('sleep infinity 2>&- & echo $! > pid'),
   'hides-a-process.ts': running('root=$PWD; cd $TMPDIR; setsid env -i sh -c "echo \\$\\$ > $root/pid; exec sleep infinity" >&- 2>&- &' +
     ' until test -s $root/pid; do sleep 0.01; done'),
+  'starts-a-daemon.ts': running(`env -i HOME=$TMPDIR/role sh -c 'cd /; echo $$; exec sleep infinity' > pid 2>&- &
+    until test -s pid; do sleep 0.01; done`),
   'contains.ts': running(`(cd /; env -i sh -c 'echo $$; exec sleep infinity'; true) > pid 2>&- &
     until grep -qs ^sleep /proc/$(cat pid)/cmdline; do sleep 0.01; done`),
   'mounts.ts': running(`cd $TMPDIR; mkdir point; mount -t tmpfs none point; truncate -s 1M disk; losetup --find disk
@@ -84,7 +86,10 @@ t.test('a worker whose own queue is empty helps the others', async t => {
 const failuresIn = (events: readonly TapEvent[]): string[] =>
   events.flatMap(event => event.type === 'failure' ? event.failure.path.slice(-1) : [])
 
-for (const [file, what] of [['starts.ts', 'has its output'], ['hides-a-process.ts', 'has no variables']] as const) {
+for (const [file, what] of [
+  ['starts.ts', 'has its output'], ['hides-a-process.ts', 'has no variables'],
+  ['starts-a-daemon.ts', 'has only the home of a role']
+] as const) {
   t.test(`a file fails if it leaves a process behind that ${what}, and the process is killed`, async t => {
     const { root, events } = await results(t, [[[file]]])
     const pid = Number(readFileSync(join(root, 'pid'), 'utf8'))

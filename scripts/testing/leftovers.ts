@@ -60,12 +60,15 @@ function processesOf (owner: Owner): Leftover[] {
   }))
 }
 
-/** Most processes inherit the temporary folder as a variable. Roles do not, but work in a folder below it. */
+/**
+ * Most processes inherit the temporary folder as `TMPDIR`. Roles do not, but work in a folder below it, which their
+ * daemons keep as `HOME`.
+ */
 function refersTo (owner: Owner, { pid, hasTerminal }: ProcessEntry): boolean {
   const command = textOf(`/proc/${pid}/cmdline`)
   if (command === '') return false // A thread of the kernel, or a zombie.
-  const temporary = textOf(`/proc/${pid}/environ`).split('\0').find(variable => variable.startsWith('TMPDIR=')) ?? ''
-  if (mentions(owner, temporary)) return true
+  const folders = textOf(`/proc/${pid}/environ`).split('\0').filter(variable => /^(TMPDIR|HOME)=/.test(variable))
+  if (folders.some(folder => mentions(owner, folder))) return true
   // A developer may be looking at the files of a test.
   return !hasTerminal && mentions(owner, `${attempt(() => readlinkSync(`/proc/${pid}/cwd`), '')} ${command}`)
 }
