@@ -192,9 +192,9 @@ export const ROLES: readonly Mutant[] = [
     becomes: '() => true'
   },
   {
-    id: 'role-notifier-heartbeat-forgets-a-bad-url', rows: ['R3'],
+    id: 'role-notifier-heartbeat-forgets-a-failed-setup', rows: ['R3'],
     file: 'heartbeat.ts', test: 'notifier',
-    bug: 'the problem of a heartbeat without a valid URL ends by itself',
+    bug: 'the problem of a heartbeat that cannot be set up ends by itself',
     text: ' || this.#ping === undefined',
     becomes: ''
   },

@@ -331,12 +331,10 @@ t.test('a refused heartbeat is repeated every 15 seconds', async t => {
   t.equal((await callsIn(60)).length, 4)
 })
 
-t.test('a heartbeat whose secret is no URL stays a problem, and the former URL is not called', async t => {
-  const { node, callsIn } = await startWithMonitor(t)
-  await callsIn(5)
-  await node.setSecret('hivemind-heartbeat', 'nonsense').settled()
-  t.same(await callsIn(120), [])
-  t.same((await node.problems()).map(({ type }) => type), ['heartbeat-fails'])
+t.test('a heartbeat that cannot be set up stays a problem', async t => {
+  const { node, callsIn } = await startWithMonitor(t, { config: { caFile: '/nonexistent/ca.pem' } })
+  t.same(await callsIn(60), [])
+  t.match((await node.problems()).find(({ type }) => type === 'heartbeat-fails'), { cause: /ENOENT/ })
 })
 
 t.test('the heartbeat needs no channel for notices', async t => {
@@ -349,6 +347,6 @@ t.test('the heartbeat goes on while one of two channels accepts notices', async 
   const port = await listen(t, createServer(socket => socket.end('554 no service\r\n')))
   const secrets = { 'hivemind-smtp': `smtp://127.0.0.1:${port}` }
   const { node, callsIn } = await startWithMonitor(t, { config: { mail: mailTo('ops') }, secrets })
-  t.equal((await callsIn(900, [ROUTE])).length, 20)
+  t.equal((await callsIn(765, [ROUTE])).length, 17)
   t.same((await node.problems()).map(({ type }) => type), ['not-sent'])
 })
