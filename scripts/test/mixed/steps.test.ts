@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { mismatch, pathOf } from '../../mutants/mutant.ts'
 import { PLANTED_BUGS } from '../../torture/mixed/planted.ts'
-import { commandIn } from '../../torture/mixed/recovery.ts'
+import { commandIn, confirmedWords } from '../../torture/mixed/recovery.ts'
 import { drawRounds, FAULT_NAMES, type FaultName, parseSteps, type Step } from '../../torture/mixed/steps.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -54,6 +54,16 @@ t.test('the operator takes the last command of a remedy that changes something a
   t.equal(commandIn('See them (hivemind vm disks). Delete them: hivemind vm discard 01K7AB'), 'vm discard 01K7AB')
   t.equal(commandIn('See why (hivemind member why c). Or: hivemind cp replace c NEW'), undefined)
   t.equal(commandIn('Free some space.'), undefined)
+})
+
+t.test('the operator confirms each command that can ask, unless it gives up a node', async t => {
+  const asking = [
+    'volume discard 01K7AB --node a', 'volume promote shop_data', 'volume restore shop_data', 'app restore shop',
+    'resource remove certificate/shop', 'epoch bump', 'apply -f compose.yaml'
+  ]
+  for (const line of asking) t.equal((await confirmedWords(line)).join(' '), `${line} --yes`)
+  for (const line of ['task retry T1', 'app restore shop --yes', 'node remove c', 'agent reset'])
+    t.equal((await confirmedWords(line)).join(' '), line)
 })
 
 t.test('each law has a planted bug that fits the source', async t => {

@@ -1,5 +1,6 @@
 /** After the faults, the operator waits until all is well, and types only what the problems advise. */
 import { setTimeout as delay } from 'node:timers/promises'
+import { firstCommandOf } from '../../../packages/node/cli/src/program/catalogue.ts'
 import { commandsOf } from '../../../test/remedies/case.ts'
 import type { Clients } from './clients.ts'
 import { entriesOf, type History } from './history.ts'
@@ -17,7 +18,8 @@ const REMEDIES_MAX = 12
 const DELETES = /\b(discard|remove|reset|delete)\b|--(empty|forget-missing)\b/
 /** No waiting ends the problems that advise these. */
 const NEEDS_DECISION = /^(apply|(vm|volume) discard|backup repair)\b/
-const ASKS = /^(volume promote|(app|volume) restore)\b/
+/** Every machine of the run comes back, so the operator never agrees to give one up. */
+const GIVES_UP_NODE = /^(node remove|agent reset)\b/
 /** These mend nothing, so they must not earn the cluster another two minutes. */
 const ONLY_READS = /^(\S+ )?(show|list|logs|why|doctor|status|problems|disks|nodes|peers)( |$)/
 const PLACEHOLDER = /[ =][A-Z][A-Z_:]+( |$)/
@@ -25,6 +27,14 @@ const PLACEHOLDER = /[ =][A-Z][A-Z_:]+( |$)/
 /** Of several ways one is enough, so this is the last command that changes something and can be typed as it is. */
 export const commandIn = (remedy: string): string | undefined =>
   commandsOf(remedy, { from: '', raises: [] }).findLast(one => !PLACEHOLDER.test(one) && !ONLY_READS.test(one))
+
+/** A remedy is written for a person, whom a command can ask. The run has no terminal, so it agrees beforehand. */
+export async function confirmedWords (line: string): Promise<readonly string[]> {
+  const words = line.split(' ')
+  const command = await firstCommandOf([2, 1].map(length => words.slice(0, length).join(' ')))
+  const mayAsk = command?.options['yes'] !== undefined && !words.includes('--yes')
+  return mayAsk && !GIVES_UP_NODE.test(line) ? [...words, '--yes'] : words
+}
 
 function dueRemedies (history: History, operator: Operator): readonly string[] {
   const sinceMs = quietSinceMs(history)
@@ -37,7 +47,7 @@ function dueRemedies (history: History, operator: Operator): readonly string[] {
 async function typeRemedy (operator: Operator, command: string): Promise<unknown> {
   if (command === 'apply') return await operator.perform('apply', 'good')
   if (/^node drain \S+ --undo$/.test(command)) return await operator.perform('undrain')
-  return await operator.type([...command.split(' '), ...ASKS.test(command) ? ['--yes'] : []])
+  return await operator.type(await confirmedWords(command))
 }
 
 export async function settle (operator: Operator, clients: Clients, journal: Journal): Promise<void> {
