@@ -1,4 +1,4 @@
-/** The Debian package of the previous release, built by that release's own script with today's Node. */
+/** The Debian package of an earlier release, built by that release's own script with today's Node. */
 import assert from 'node:assert/strict'
 import { existsSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
