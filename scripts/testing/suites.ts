@@ -88,7 +88,7 @@ const scenarios = (names: string): string[] => names.trim().split(/\s+/).map(nam
 /** They check how soon something happens, or that a timeout does not fire, so other files must not delay them. */
 export const ABOUT_TIMING: readonly string[] = scenarios(`
   cluster/degraded faults/partitions faults/stopped-leader faults/stuck-disk
-  upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/previous-release
+  upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/fifth-release upgrade/previous-release
 `)
 
 export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)

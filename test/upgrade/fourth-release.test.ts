@@ -6,10 +6,10 @@
  * Roles: all.
  */
 import t from 'tap'
-import { requireRelease } from './require-release.ts'
+import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.3')
-const { addDataSteps, addUpgradeSteps, start } = await import('./protected-application.ts')
+const { addDataSteps, addUpgradeSteps, start } = await import('./cluster/protected-application.ts')
 
 t.test('a cluster of 0.1.3 serves its clients, and protects a volume', async t => await start(t, old))
 addUpgradeSteps('0.1.3')

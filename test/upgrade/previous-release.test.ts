@@ -1,105 +1,90 @@
 /**
- * Goal: a cluster of release 0.1.4 (data format 5) is upgraded node by node; its clients notice nothing, and all its
- * data stays. Method: as for 0.1.3, with a second application that has a stored variable, replicas on a shared disk,
- * and a snapshot from before a migration.
+ * Goal: a cluster of release 0.1.5 (data format 6) is upgraded node by node; its clients notice nothing, and all its
+ * data stays. Method: as for 0.1.3, with an application behind a password, a stopped one, a closed month of traffic,
+ * and tasks that are open throughout the upgrade.
  *
  * Roles: all.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
-import { get } from '../support/clients.ts'
 import { until } from '../support/fleet.ts'
-import type { Release } from './installations.ts'
-import { requireRelease } from './require-release.ts'
+import { requireRelease } from './cluster/require-release.ts'
 
-const old = requireRelease('0.1.4')
-const { addClient, cluster, json, step } = await import('./upgrade-steps.ts')
-const { addDataSteps, addUpgradeSteps, start, type } = await import('./protected-application.ts')
+const old = requireRelease('0.1.5')
+const { addClient, cluster, json, step } = await import('./cluster/upgrade-steps.ts')
+const { addDataSteps, addUpgradeSteps, applyText, BOX, request, start, type } =
+  await import('./cluster/protected-application.ts')
+const { closeMonth, reportClosedMonth } = await import('./cluster/closed-month.ts')
+const { finishTasks, openTasks } = await import('./cluster/open-tasks.ts')
 
-const BOX = 'image: box, mem_limit: 32M, stop_signal: SIGKILL'
-const WITH_VOLUME = `${BOX}, storage_opt: { size: 64M }, volumes: ["pages:/pages"]`
+/** The hash is bcrypt at the default cost of `htpasswd -B`. */
+const ANN = { login: 'ann:secret', line: 'ann:$2y$05$Zq3kT0mWbE1xRv8sLd5HueO8OdX3D5/3Erj2nOa99GqjyhZmdoA1G\n' }
 
-/** `front` has no size, so its page is on a shared disk. The page has the variable, and differs after each start. */
-const composeOf = (schema: number): string => `name: wiki
+/** Its page differs after each start. */
+const GUARDED = `name: staff
 services:
-  front: { ${BOX}, environment: { MOTTO: "\${MOTTO}" }, x-hivemind: { route: wiki.test, port: 80 },
+  web: { ${BOX}, x-hivemind: { route: staff.test, port: 80, auth: users },
     command: [/bin/busybox, sh, -c,
-      "read id < /proc/sys/kernel/random/uuid; echo $$MOTTO $$id > /index.html; exec /bin/busybox httpd -f -h /"] }
-  migrate: { ${WITH_VOLUME}, command: [/bin/busybox, sh, -c, "echo schema ${schema} > /pages/index.html"] }
-  store: { ${WITH_VOLUME}, command: [/bin/busybox, httpd, -f, -h, /pages],
-    depends_on: { migrate: { condition: service_completed_successfully } },
-    x-hivemind: { route: store.test, port: 80 } }
-volumes:
-  pages: { x-hivemind: { backup: daily, size: 64M } }
+      "read id < /proc/sys/kernel/random/uuid; echo $$id > /index.html; exec /bin/busybox httpd -f -h /"] }
+secrets: { users: { file: ./htpasswd } }
 `
 
-async function apply (release: Release, schema: number): Promise<unknown> {
-  writeFileSync(cluster.path('wiki/compose.yaml'), composeOf(schema))
-  return (await json(release, 'a', `apply -f ${cluster.path('wiki/compose.yaml')} --yes --wait 5m`)).item
+/** Each start adds a line to the page in its volume. */
+const STOPPED = `name: wiki
+services:
+  web: { ${BOX}, storage_opt: { size: 64M }, volumes: ["pages:/pages"], x-hivemind: { route: wiki.test, port: 80 },
+    command: [/bin/busybox, sh, -c, "echo start >> /pages/index.html; exec /bin/busybox httpd -f -h /pages"] }
+volumes:
+  pages: { x-hivemind: { size: 64M } }
+`
+
+let guardedPage = ''
+
+async function addGuardedApplication (t: Test): Promise<void> {
+  mkdirSync(cluster.path('staff'))
+  writeFileSync(cluster.path('staff/htpasswd'), ANN.line)
+  t.hasStrict(await applyText('old', 'staff', GUARDED), { outcome: 'serving' })
+  guardedPage = await request('staff.test', ANN.login)
+  t.match(guardedPage, /^200 [\w-]+\n$/)
+  await addClient('a login', async () => await request('staff.test', ANN.login), new RegExp(`^${guardedPage}$`))
+  await addClient('the refusal of a stranger', async () => await request('staff.test'), /^401 /)
 }
 
-async function storeMotto (release: Release, motto: string): Promise<void> {
-  writeFileSync(cluster.path('motto.env'), `MOTTO=${motto}\n`)
-  await type(release, `hive:app env set wiki --file ${cluster.path('motto.env')}`)
+async function addStoppedApplication (t: Test): Promise<void> {
+  t.hasStrict(await applyText('old', 'wiki', STOPPED), { outcome: 'serving' })
+  await type('old', 'hive:app stop wiki --yes')
 }
 
-const request = async (host: string): Promise<string> =>
-  await get({ host: cluster.ip('b'), port: 8080, headers: { host } })
+t.test('a cluster of 0.1.5 has a password, a stopped application, a closed month and open tasks', async t => {
+  await start(t, old, async () => {
+    await Promise.all([addGuardedApplication(t), addStoppedApplication(t), closeMonth(), openTasks()])
+  })
+})
 
-let firstPage = ''
-
-t.test('a cluster of 0.1.4 serves its clients, and has migrated a volume', async t => await start(t, old, async () => {
-  mkdirSync(cluster.path('wiki'))
-  await storeMotto('old', 'stored')
-  for (const schema of [1, 2]) t.hasStrict(await apply('old', schema), { outcome: 'serving', release: schema })
-  firstPage = await request('wiki.test')
-  t.match(firstPage, /^200 stored [\w-]+\n$/)
-  await addClient('the replica on a shared disk', async () => await request('wiki.test'), new RegExp(`^${firstPage}$`))
-}))
-
-const OTHER = cluster.path('wiki/other.yaml')
-
-/** These are refused whichever release the deployer has. */
-async function refuseNewOrders (t: Test): Promise<void> {
-  writeFileSync(OTHER, `name: other\nservices:\n  web: { ${BOX}, command: [/bin/busybox, httpd, -f], ` +
-    'x-hivemind: { route: wiki.test, port: 80 } }\n')
-  const applies = ['--no-start', '--take-from wiki'].map(option => `apply -f ${OTHER} ${option}`)
-  for (const line of ['hive:app stop wiki', ...applies])
-    await t.rejects(type('new', `${line} --yes`), /release 0\.1\.4 .*hivemind upgrade finish/s, line)
+async function applyUnchanged (t: Test): Promise<void> {
+  t.hasStrict(await applyText('new', 'staff', GUARDED), { changed: false, release: 1 }, 'auth is unchanged')
 }
 
-step('nodes of 0.1.4 refuse the new commands, which name the release that they need', async t => {
-  await refuseNewOrders(t)
-  await t.rejects(type('new', 'hive:app start wiki'), /0\.1\.4 knows no app start/)
-  await t.rejects(type('new', 'hive:app restore wiki --as notes --replace --yes'), /0\.1\.4 knows no --replace/)
-  await t.rejects(type('new', `hive:app cp wiki --archive ${OTHER} store:/pages`), /--archive needs release 0\.1\.5/)
+addUpgradeSteps('0.1.5', applyUnchanged)
+
+step('the unchanged file keeps its replica and its password', async t => {
+  await applyUnchanged(t)
+  t.equal(await request('staff.test', ANN.login), guardedPage)
+  t.match(await request('staff.test', 'ann:wrong'), /^401 /)
 })
 
-addUpgradeSteps('0.1.4', refuseNewOrders)
-
-step('the unchanged file keeps its replica on the shared disk', async t => {
-  t.hasStrict(await apply('new', 2), { changed: false, release: 2 })
-  t.equal(await request('wiki.test'), firstPage)
+step('the application that 0.1.5 has stopped has not run since, and starts with its data', async t => {
+  t.hasStrict((await json('new', 'a', 'hive:app show wiki')).item, { state: 'stopped' })
+  await type('new', 'hive:app start wiki --wait 5m')
+  t.equal(await request('wiki.test'), '200 start\nstart\n')
 })
 
-step('the snapshot that 0.1.4 has taken before a release is restored', async t => {
-  t.equal(await request('store.test'), '200 schema 2\n')
-  await type('new', 'hive:app restore wiki --before-release 2 --yes --wait 5m')
-  t.equal(await request('store.test'), '200 schema 1\n')
+step('the month that 0.1.5 has closed keeps its totals', reportClosedMonth)
+step('the tasks that 0.1.5 has left open are done once each, in the order of their queue', finishTasks)
+
+step('both applications are removed', async t => {
+  for (const app of ['staff', 'wiki']) await type('new', `hive:app remove ${app} --yes`)
+  await t.resolves(until('their end', async () => !/(staff|wiki)\./.test(await type('new', 'vm list'))))
 })
 
-step('the variable that 0.1.4 has stored reaches a new replica, and can be changed', async t => {
-  await type('new', 'hive:app restart wiki front')
-  const page = await request('wiki.test')
-  t.not(page, firstPage)
-  t.match(page, /^200 stored /)
-  await storeMotto('new', 'changed')
-  t.match(await request('wiki.test'), /^200 changed /)
-})
-
-step('the replicas on the shared disk are removed', async t => {
-  await type('new', 'hive:app remove wiki --yes')
-  await t.resolves(until('their end', async () => !/wiki\./.test(await type('new', 'vm list'))))
-})
-
-addDataSteps('0.1.4')
+addDataSteps('0.1.5')

@@ -10,10 +10,10 @@ import { join } from 'node:path'
 import t from 'tap'
 import { get } from '../support/clients.ts'
 import { until } from '../support/fleet.ts'
-import { requireRelease } from './require-release.ts'
+import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.1')
-const upgrade = await import('./upgrade-steps.ts')
+const upgrade = await import('./cluster/upgrade-steps.ts')
 const { clientsGoOn, cluster, hivemind, json, showsAll, step } = upgrade
 const { fleet } = cluster
 

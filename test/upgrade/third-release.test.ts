@@ -12,11 +12,11 @@ import t from 'tap'
 import { get } from '../support/clients.ts'
 import { run, until } from '../support/fleet.ts'
 import { type Guest, HOSTS } from '../support/vm-hosts.ts'
-import type { Release } from './installations.ts'
-import { requireRelease } from './require-release.ts'
+import type { Release } from './cluster/installations.ts'
+import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.2')
-const upgrade = await import('./upgrade-steps.ts')
+const upgrade = await import('./cluster/upgrade-steps.ts')
 const { cluster, hivemind, json, step } = upgrade
 const FILE = cluster.path('notes/compose.yaml')
 

@@ -10,7 +10,7 @@ import { runSync, usageOf } from '@hivemind/system'
 import type { Cleanup } from '../../../test/support/cleanup.ts'
 import { type Agent, expectOk, Fleet, until } from '../../../test/support/fleet.ts'
 import { Network } from '../../../test/support/host-network.ts'
-import { Installations, type Release } from '../../../test/upgrade/installations.ts'
+import { Installations, type Release } from '../../../test/upgrade/cluster/installations.ts'
 
 export const VOTERS = 3
 /** Members join and restart in small groups, because they share the cores of one machine. */

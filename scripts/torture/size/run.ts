@@ -12,7 +12,7 @@ import { type Cut, networkUnavailable } from '../../../test/support/host-network
 import { convergedLogs, type Row, readLog } from '../../../test/support/logs.ts'
 import { oldRelease } from '../../../test/support/old-release.ts'
 import { appendNumbers, type Ledger, logErrors, newLedger } from '../../../test/support/writers.ts'
-import type { Release } from '../../../test/upgrade/installations.ts'
+import type { Release } from '../../../test/upgrade/cluster/installations.ts'
 import { fewAtOnce, LargeCluster, VOTERS } from './large-cluster.ts'
 
 /** Each side of the partition needs a member, and all nodes share a network of 254 addresses. */

@@ -5,15 +5,16 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import type { Test } from 'tap'
-import { get } from '../support/clients.ts'
-import { expectOk, run, until } from '../support/fleet.ts'
-import type { OldRelease, Version } from '../support/old-release.ts'
+import { get } from '../../support/clients.ts'
+import { expectOk, run, until } from '../../support/fleet.ts'
+import type { OldRelease, Version } from '../../support/old-release.ts'
 import type { Release } from './installations.ts'
 import * as upgrade from './upgrade-steps.ts'
 
 const { cluster, hivemind, json, step } = upgrade
-const FILE = cluster.path('notes/compose.yaml')
 const VARIABLES = { NOTES_KEY: 'a key' }
+/** The keys of a small service that stops at once. */
+export const BOX = 'image: box, mem_limit: 32M, stop_signal: SIGKILL'
 
 /** The service serves the files of its volume. */
 const composeOf = (version: string, volume: string): string => `name: notes
@@ -31,11 +32,17 @@ volumes:
   ${volume}: { x-hivemind: { backup: daily, standby: 10s, size: 64M } }
 `
 
-async function apply (release: Release, version: string, volume = 'data', env: object = VARIABLES): Promise<unknown> {
-  writeFileSync(FILE, composeOf(version, volume))
-  return JSON.parse(await hivemind(release, 'a', ['apply', '-f', FILE, '--yes', '--wait', '5m', '-o', 'json'], env))
-    .item
+/** Save a Compose file in the folder of its application, and apply it. @returns the result of the rollout */
+export async function applyText (release: Release, app: string, text: string, env: object = {}): Promise<unknown> {
+  const file = cluster.path(`${app}/compose.yaml`)
+  mkdirSync(cluster.path(app), { recursive: true })
+  writeFileSync(file, text)
+  const output = await hivemind(release, 'a', ['apply', '-f', file, '--yes', '--wait', '5m', '-o', 'json'], env)
+  return JSON.parse(output).item
 }
+
+const apply = async (release: Release, version: string, volume = 'data', env: object = VARIABLES): Promise<unknown> =>
+  await applyText(release, 'notes', composeOf(version, volume), env)
 
 export const type = async (release: Release, line: string): Promise<string> =>
   await hivemind(release, 'a', line.split(' '))
@@ -46,8 +53,9 @@ async function write (release: Release, note: string): Promise<void> {
   expectOk(await run([...exec, '--', ...command], cluster.programs.hivemind(release)))
 }
 
-const request = async (): Promise<string> =>
-  await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'notes.test' } })
+/** @param auth - NAME:PASSWORD */
+export const request = async (host = 'notes.test', auth?: string): Promise<string> =>
+  await get({ host: cluster.ip('b'), port: 8080, headers: { host }, auth })
 
 const nodeOfVolume = async (): Promise<unknown> =>
   (await json<ReadonlyArray<{ readonly node: string }>>('new', 'a', 'volume list')).item[0]?.node
@@ -55,7 +63,7 @@ const nodeOfVolume = async (): Promise<unknown> =>
 /** @param storeMore - adds what only later releases have, before the clients start */
 export async function start (t: Test, old: OldRelease, storeMore?: () => Promise<void>): Promise<void> {
   await upgrade.startCluster(old)
-  for (const folder of ['notes', 'repository']) mkdirSync(cluster.path(folder))
+  mkdirSync(cluster.path('repository'))
   writeFileSync(cluster.path('recovery.key'), String((await json('old', 'a', 'secret rotate')).item['recoveryKey']))
   await type('old', `backup enable ${cluster.path('repository')} --recovery-key-file ${cluster.path('recovery.key')}`)
   t.hasStrict(await apply('old', 'one'), { outcome: 'serving', release: 1 })

@@ -2,10 +2,10 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { roleFolders } from '../../packaging/assemble.ts'
+import { roleFolders } from '../../../packaging/assemble.ts'
 
 export type Release = 'old' | 'new'
-type Packaging = typeof import('../../packaging/assemble.ts')
+type Packaging = typeof import('../../../packaging/assemble.ts')
 
 export class Installations {
   readonly #directory: string
