@@ -17,7 +17,7 @@ import t, { type Test } from 'tap'
 import { findCommand } from '../../packages/node/cli/src/program/lookup.ts'
 import { answering, problem } from '../../packages/node/cli/test/answering.ts'
 import { ran, ranLite } from '../../packages/node/cli/test/running.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { oldRelease, RELEASES, type Version } from '../support/old-release.ts'
 import { callsIn, PUBLIC_KEY } from './manual.ts'
 import { loadCommandLine, type OldCommandLine, rolesIn, type Words } from './old-command-line.ts'
 
@@ -26,10 +26,10 @@ type Input = Readonly<Record<string, unknown>>
 /** How many lines of each manual and of its examples do something; the others only name a command. */
 const LINES = {
   '0.1.1': { core: 491, roles: 140 }, '0.1.2': { core: 579, roles: 229 }, '0.1.3': { core: 713, roles: 293 },
-  '0.1.4': { core: 788, roles: 303 }
+  '0.1.4': { core: 788, roles: 303 }, '0.1.5': { core: 808, roles: 310 }
 } as const
 /** At least so many lines give the settings of a role. */
-const SETTINGS_MIN = { '0.1.1': 11, '0.1.2': 2, '0.1.3': 2, '0.1.4': 2 } as const
+const SETTINGS_MIN = { '0.1.1': 11, '0.1.2': 2, '0.1.3': 2, '0.1.4': 2, '0.1.5': 2 } as const
 
 const newRoles = rolesIn(await Promise.all(SHIPPED_ROLES.map(async ({ module }) => await import(module))))
 /** The release that is being compared. */
@@ -89,6 +89,10 @@ const SAMPLES: Words = [
   '[]',
   PUBLIC_KEY
 ]
+/** These options get values of their own. */
+const SAMPLES_BY_OPTION: Readonly<Record<string, Words>> = { on: ['b'], month: ['2030-01'] }
+/** Without a terminal, these commands send no ask unless they have `--yes`. */
+const NEEDS_YES: Words = ['volume discard']
 
 /** Of the values that an option accepted, a seeded sample is compared; `npm run test:sweeps` compares all. */
 const ACCEPTED_MAX = process.env['SWEEP'] === 'all' ? Infinity : 3
@@ -200,7 +204,8 @@ function shortestLine (command: AnyCommand, without: string): Words {
   const required = Object.entries(command.options)
     .filter(([option, { about, kind }]) => option !== without && kind === 'text' && about.endsWith('(required)'))
     .flatMap(([option]) => [`--${option}`, String((options as Input)[option] ?? 'word')])
-  return [...name, ...operands, ...missing.map(() => 'word'), ...required]
+  const consent = NEEDS_YES.includes(command.name) && without !== 'yes' ? ['--yes'] : []
+  return [...name, ...operands, ...missing.map(() => 'word'), ...required, ...consent]
 }
 
 /** Ways to give an option. @param texts - values to try if it has no choices */
@@ -211,7 +216,8 @@ function spellings (name: string, { kind, short, choices, value }: OptionRow, te
   return names.flatMap(one => values.filter(text => !isCorrected(name, text)).map(text => [one, text]))
 }
 
-for (const version of ['0.1.1', '0.1.2', '0.1.3', '0.1.4'] as const) {
+for (const version of Object.keys(RELEASES) as Version[]) {
+  if (version === '0.1.0') continue
   const { root } = oldRelease(RELEASES[version]) ?? {}
   t.test(`release ${version}`, { skip: root === undefined && 'the history does not contain the commit' }, async t => {
     old = await loadCommandLine(version, root ?? '')
@@ -230,7 +236,7 @@ for (const version of ['0.1.1', '0.1.2', '0.1.3', '0.1.4'] as const) {
         const [compare, texts] = old.core.includes(command) ? [compareCore, ['one,two']] : [compareAsks, SAMPLES]
         for (const [name, row] of Object.entries(command.options)) {
           let accepted = 0
-          for (const words of shuffled(spellings(name, row, name === 'on' ? ['b'] : texts)))
+          for (const words of shuffled(spellings(name, row, SAMPLES_BY_OPTION[name] ?? texts)))
             if (accepted < ACCEPTED_MAX && await compare(t, [...shortestLine(command, name), ...words])) accepted++
           if (accepted === 0) t.fail(`the old program accepts no sample for ${command.name} --${name}`)
         }

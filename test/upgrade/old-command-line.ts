@@ -61,7 +61,8 @@ const SOURCES = {
     program: [...FRAMEWORK, 'cli/src/framework/roles/commands'], roles: SINCE_THIRD.map(path => `role-${path}`)
   },
   '0.1.3': IN_LAYERS,
-  '0.1.4': IN_LAYERS
+  '0.1.4': IN_LAYERS,
+  '0.1.5': IN_LAYERS
 } as const
 
 export const rolesIn = (modules: readonly object[]): ReadonlyMap<string, Role> =>
