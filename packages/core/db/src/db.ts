@@ -13,7 +13,7 @@ import { type BlockSummary, type ResourceName, SearchRecords } from './search-re
 import { type Snapshot, Snapshots } from './snapshots.ts'
 import { openStore, type Store, wrapErrors } from './store.ts'
 
-/** Values are small: a few addresses or numbers. */
+/** Most values are small: a few addresses or numbers. */
 const FACT_BYTES_MAX = 64 * 1024
 /** Limit for the reported problems; a failing disk has many. */
 const NOTES_MAX = 100
@@ -157,11 +157,11 @@ export class Db {
    *
    * @throws {HivemindError} HIVE_DB_FAILED, HIVE_DB_TOO_LARGE
    */
-  async putFact (name: string, value: unknown): Promise<void> {
+  async putFact (name: string, value: unknown, bytesMax: number = FACT_BYTES_MAX): Promise<void> {
     const key = factKey(name)
     const bytes = encodeJson(key, value)
-    if (bytes.length > FACT_BYTES_MAX) {
-      const message = `${name} has ${bytes.length} bytes, at most ${FACT_BYTES_MAX} are allowed`
+    if (bytes.length > bytesMax) {
+      const message = `${name} has ${bytes.length} bytes, at most ${bytesMax} are allowed`
       throw new HivemindError(errorOf('HIVE_DB_TOO_LARGE', message))
     }
     await this.#inOrder(`cannot write ${name}`, () => value === null

@@ -1,6 +1,7 @@
 /**
  * The agent: opens its data directory, starts the parts of a node in order, and shuts them down.
  */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { type ErrorDetails, EXIT, HivemindError, type NodeId } from '@hivemind/base'
 import type { Effect } from '@hivemind/kernel'
@@ -18,6 +19,7 @@ import { CronLoader } from './cron/loader.ts'
 import { DebugSwitches } from './debug/debug-switches.ts'
 import { FactCollector } from './facts/fact-collector.ts'
 import { NodeUsage } from './facts/node-usage.ts'
+import { OutcomeStore } from './history/outcome-store.ts'
 import { type HttpServer, startHttp } from './http/server.ts'
 import { LiteSocket, liteSocketOf } from './lite/lite-socket.ts'
 import { createLocalNode } from './local-node.ts'
@@ -46,6 +48,7 @@ interface AgentParts {
   readonly addresses: NodeAddresses
   readonly log: Logger
   readonly storage: Storage
+  readonly outcomes: OutcomeStore
   readonly node: BootstrappedNode
   readonly switches: DebugSwitches
   readonly startupTimes: StartupTimes
@@ -91,7 +94,7 @@ export class Agent {
     const calls: PeerCalls = new PeerCalls(kernel, to => nat.table.has(to) || nat.table.has(kernel.self))
     const broadcasts = new Broadcasts(kernel)
     this.#runtime = new Runtime({
-      kernel, identity, wal, db, log, directory, trace: switches,
+      kernel, identity, wal, db, log, directory, calls, outcomes: parts.outcomes, trace: switches,
       tickMs: settings.tickMs, retainEntries: settings.retainEntries,
       makeNet: calls.connect(broadcasts.connect(libp2pNet({ identity, listen: addresses.listen }))),
       onFenced: effect => { void this.#fenced(effect) },
@@ -159,8 +162,11 @@ export class Agent {
       const switches = new DebugSwitches(log, directory.path, tracePath)
       const addresses = await chooseAddresses(settings, [])
       const node = bootstrap(directory, settings, storage, addresses.advertise, tracePath !== null)
+      const outcomes = await OutcomeStore.open(storage, storage.snapshotIndex)
+      // The API opens before the runtime performs these effects, and its readers need the outcomes.
+      for (const effect of node.started.effects) outcomes.observe(effect)
       const startupTimes = { loaded, opened, applied: sinceStartMs() }
-      return new Agent({ directory, settings, addresses, log, storage, node, switches, startupTimes })
+      return new Agent({ directory, settings, addresses, log, storage, outcomes, node, switches, startupTimes })
     } catch (error) {
       await closeStorage(directory, storage)
       throw error

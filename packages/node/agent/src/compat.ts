@@ -155,3 +155,7 @@ export const problemsForCaller = (problems: readonly ClusterProblem[], input: un
 /** An agent of 0.1.4 also saved the problems of its debug switches, which have ended with it. */
 export const withoutDebugSwitches = <Saved extends Pick<ClusterProblem, 'role' | 'type'>>(saved: readonly Saved[]) =>
   saved.filter(({ role, type }) => role !== '' || (type !== 'log-level-changed' && type !== 'trace-on'))
+
+/** Whether another agent is older than a call. Those of 0.1.5 do not answer `log-history`. */
+export const lacksCall = (error: unknown): boolean =>
+  error instanceof HivemindError && error.code === 'HIVE_NET_UNSUPPORTED'

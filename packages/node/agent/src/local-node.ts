@@ -86,11 +86,8 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
     ...exportAndBackup(parts),
     readableIndex: () => runtime.appliedIndex.value, searchLog: search => runtime.indexes.search.find(search),
     findEvents: (type, from, limit) => db.eventsByType(type, from, limit), objects: runtime.indexes.objects,
-    async waitForApplied (index, deadlineMs) {
-      if (await runtime.appliedIndex.waitFor(index, deadlineMs)) return
-      const found = `entry ${index} is not applied on this node yet, which is at ${runtime.appliedIndex.value}`
-      throw new HivemindError(errorOf('HIVE_READ_TIMEOUT', found))
-    },
+    events: runtime.events,
+    waitForApplied: (index, deadlineMs) => runtime.waitForApplied(index, deadlineMs),
     onApplied: listener => runtime.appliedIndex.subscribe(listener),
     onChanged: listener => onChangedThrottled(runtime, listener),
     stop: reason => parts.stop(reason), askDebug: connectDebug({

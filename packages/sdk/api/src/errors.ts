@@ -27,6 +27,11 @@ export const errors = defineErrors({
     hint: 'Start from the first available index, or ask a node that keeps more entries.',
     exit: EXIT.notFound, status: 410, changed: 'no', retry: 'no'
   },
+  HIVE_LOG_HISTORY_LOST: {
+    about: 'The position is not in the log of this cluster, usually because a restore or a recovery has dropped it.',
+    hint: 'The reader has seen entries that no longer exist. Correct what it has stored, and choose a new start.',
+    exit: EXIT.conflict, status: 410, changed: 'no', retry: 'no'
+  },
   HIVE_API_ADDRESS: {
     about: 'The API address is neither unix:///path/agent.sock nor https://host:port or http://host:port.',
     hint: 'Use --addr unix:///path/agent.sock, or --data-dir with the directory of a local agent.',

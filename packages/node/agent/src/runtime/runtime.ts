@@ -2,8 +2,9 @@
  * The runtime of a node: gives inputs to the kernel and performs the effects that it returns. It contains no protocol
  * logic.
  */
+
 import { setTimeout as delay } from 'node:timers/promises'
-import { HivemindError, type Index, type NodeId } from '@hivemind/base'
+import { HivemindError, type Index, invariant, type NodeId } from '@hivemind/base'
 import { type Control, type ControlSnapshot, exportState } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import {
@@ -16,7 +17,10 @@ import { decodeFrame, decodeIdentityCheck } from '@hivemind/wire'
 import { dialBack } from '../addresses/reachability.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import { CopyGuard } from '../copies/copy-guard.ts'
+import { errorOf } from '../errors.ts'
+import { EventReader } from '../history/event-reader.ts'
 import { LogIndexes } from '../history/log-indexes.ts'
+import type { OutcomeStore } from '../history/outcome-store.ts'
 import { FailureAgeFile } from '../membership/failure-age-file.ts'
 import { JoinProtocol } from '../membership/join-protocol.ts'
 import type { Logger } from '../os/logging.ts'
@@ -38,6 +42,8 @@ export interface RuntimeOptions {
   readonly identity: Identity
   readonly wal: Wal
   readonly db: Db
+  readonly outcomes: OutcomeStore
+  readonly calls: PeerCalls
   readonly log: Logger
   readonly tickMs: number
   readonly retainEntries: number
@@ -73,6 +79,7 @@ export class Runtime {
   readonly #joinProtocol = new JoinProtocol(input => this.feed(input))
   readonly #snapshots: SnapshotStore
   readonly indexes: LogIndexes
+  readonly events: EventReader
   readonly #changeListeners = new Set<() => void>()
   readonly #pauseDetector: PauseDetector
   readonly #failureAges: FailureAgeFile
@@ -105,6 +112,9 @@ export class Runtime {
     const { wal, db, log } = options
     this.#snapshots = new SnapshotStore(db, full => log.warn({ code: full.code }, full.message))
     this.indexes = new LogIndexes(options)
+    this.events = new EventReader({
+      ...options, applied: () => this.appliedIndex.value, catchUp: deadlineMs => this.#catchUp(deadlineMs)
+    })
     this.transfers = new LogTransfers({
       wal, db, log, snapshots: this.#snapshots, lane: this.#lane,
       appliedIndex: this.appliedIndex, net: () => this.net, clusterStatus: () => clusterStatus(options.kernel),
@@ -130,11 +140,13 @@ export class Runtime {
     this.#drain()
     this.clock.start()
     this.#failureAges.start()
+    this.events.gaps.start()
   }
 
   /** Perform the remaining effects and stop the network. Log and database are not used afterwards. */
   async stop (): Promise<void> {
     this.clock.stop()
+    this.events.gaps.stop()
     await this.#failureAges.stop()
     this.#snapshots.stop()
     await this.transfers.stop()
@@ -149,6 +161,7 @@ export class Runtime {
   /** Ignore all further inputs, and perform no more effects: the process ends. */
   halt (): void {
     this.#isHalted = true
+    this.events.gaps.stop()
     this.clock.stop()
     this.#lane.stop()
   }
@@ -214,6 +227,20 @@ export class Runtime {
     })
   }
 
+  /** @throws {HivemindError} HIVE_READ_TIMEOUT */
+  async waitForApplied (index: Index, deadlineMs: number): Promise<void> {
+    if (await this.appliedIndex.waitFor(index, deadlineMs)) return
+    const found = `entry ${index} is not applied on this node yet, which is at ${this.appliedIndex.value}`
+    throw new HivemindError(errorOf('HIVE_READ_TIMEOUT', found))
+  }
+
+  async #catchUp (deadlineMs: number): Promise<void> {
+    const answer = await this.request({ type: 'read-index' }, deadlineMs)
+    if (answer.type === 'refused') throw new HivemindError(answer.error)
+    invariant(answer.type === 'read-index', 'a read is answered with its index')
+    await this.waitForApplied(answer.index, deadlineMs)
+  }
+
   onChanged (listener: () => void): () => void {
     this.#changeListeners.add(listener)
     return () => { this.#changeListeners.delete(listener) }
@@ -229,6 +256,7 @@ export class Runtime {
   }
 
   #dispatch (effect: Effect): void {
+    this.#options.outcomes.observe(effect)
     if (effect.lane === 'log') this.#lane.push(effect)
     else this.#perform(effect)
   }
@@ -276,14 +304,17 @@ export class Runtime {
 
   /** A snapshot from a peer replaced the applied state. Earlier entries become durable first. */
   #appliedSnapshot (applied: Index): void {
+    this.#options.outcomes.noteSnapshot(applied)
+    this.events.gaps.start()
     this.#lane.afterWrites(() => { this.indexes.skipTo(applied); this.appliedIndex.advance(applied) })
   }
 
   async #takeSnapshot ({ index, term, snapshot }: Effect & { type: 'take-snapshot' }): Promise<void> {
-    const { wal, log, retainEntries } = this.#options
+    const { wal, log, outcomes, retainEntries } = this.#options
     try {
       const bytes = await encodeSnapshot(snapshot)
-      const saved = await this.#snapshots.save({ index, term, bytes })
+      outcomes.noteSnapshot(index)
+      const saved = await this.#snapshots.save({ index, term, bytes }, () => outcomes.save())
       this.feed({ type: 'snapshot-taken', index }) // Also when a newer one from a peer replaces it.
       if (!saved) return log.info({ index }, 'the snapshot was not saved, because a peer sent a newer one')
       const first = await wal.dropBefore(firstEntryToKeep(index, wal.last().index, retainEntries))

@@ -1,4 +1,5 @@
 /** `LocalNode`: the interface through which the API and the reports use the node that they serve. */
+
 import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
 import type { Control, ControlSnapshot, CronJob, Draft, Role } from '@hivemind/control'
 import type { FactsView } from '@hivemind/feed'
@@ -7,6 +8,7 @@ import type { ResourceRow } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { AskDebug } from '../debug/debug-calls.ts'
 import type { NodeUsage } from '../facts/node-usage.ts'
+import type { Events } from '../history/event-reader.ts'
 import type { LogRow } from '../history/log-rows.ts'
 import type { ObjectEntries } from '../history/object-index.ts'
 import type { Matches, Search } from '../history/search-index.ts'
@@ -163,6 +165,8 @@ export interface LocalNode {
    */
   readLog (from: Index, limit: number, where?: 'anywhere' | 'disk'): Promise<readonly LogRow[]>
   firstIndex (): Index
+  /** Positions, and the events that have taken effect. */
+  readonly events: Events
   /** The applied state, when its last entry is on this disk, and the hash chain through that entry in hexadecimal. */
   exportState (deadlineMs: number): Promise<{ readonly chain: string, readonly state: ControlSnapshot }>
   /** A backup: the applied state and the log before it, in chunks. */

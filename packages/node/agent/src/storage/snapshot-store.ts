@@ -43,13 +43,16 @@ export class SnapshotStore {
   /**
    * Save a snapshot of this node, unless a newer one from a peer was installed. Retries while the disk is full.
    *
+   * @param saveFirst - writes what must be durable before the snapshot
    * @returns whether it was saved
    * @throws {HivemindError} HIVE_DB_FAILED, HIVE_DB_TOO_LARGE
    */
-  async save (snapshot: Snapshot): Promise<boolean> {
+  async save (snapshot: Snapshot, saveFirst?: () => Promise<void>): Promise<boolean> {
     const { signal } = this.#stopping
     while (snapshot.index >= this.#installed && !signal.aborted) {
       try {
+        if (saveFirst !== undefined) await saveFirst()
+        if (snapshot.index < this.#installed) return false
         await this.#db.saveSnapshot(snapshot)
         return true
       } catch (error) {

@@ -1,0 +1,156 @@
+/** Reads the events that have taken effect from the log of this node. event-reader.ts adds what only voters have. */
+import { errorOf } from '@hivemind/api'
+import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
+import { eventIn } from '@hivemind/control'
+import type { StoredEntry, Wal } from '@hivemind/wal'
+import { decodeEnvelope } from '@hivemind/wire'
+import type { OutcomeRecord } from './outcome-record.ts'
+import { type Place, POSITION_HASH_BYTES, positionIn, positionOf } from './position.ts'
+
+export interface LoggedEvent {
+  readonly position: string
+  readonly index: number
+  readonly type: string
+  readonly payload: unknown
+  /** Unix milliseconds, by the clock of the leader that appended it. */
+  readonly at: number
+  readonly actor: string
+}
+
+export interface EventQuery {
+  readonly after: Index
+  readonly types: readonly string[]
+  readonly limit: number
+  /** Limits the stored size of the events, but the first one is returned whatever its size. */
+  readonly bytesMax: number
+}
+
+/** The next read continues after `scanned`. A batch can be empty although the log goes on. */
+export interface EventBatch { readonly events: LoggedEvent[], readonly scanned: Place }
+
+/** These limit the time for which one read occupies the agent, however few entries match. */
+const SCAN = { entriesMax: 8_192, bytesMax: 4 * 1024 * 1024, chunkBytes: 512 * 1024 } as const
+
+export class LocalEvents {
+  readonly #wal: Wal
+  readonly #record: OutcomeRecord
+  /** The last entry that readers may see. */
+  readonly end: () => Index
+
+  constructor (wal: Wal, record: OutcomeRecord, end: () => Index) {
+    this.#wal = wal
+    this.#record = record
+    this.end = end
+  }
+
+  /** The place before the first entry on this disk. */
+  first (): Place { return this.placeAt(toIndex(this.#wal.first() - 1)) }
+
+  /** The first place after which this node has every entry, and knows its outcome. */
+  oldest (): Place { return this.placeAt(toIndex(Math.max(this.#wal.first() - 1, this.#record.lastUnknown()))) }
+
+  /** @throws {HivemindError} HIVE_LOG_COMPACTED, HIVE_API_NOT_KNOWN */
+  placeAt (index: Index): Place {
+    this.#expectEntriesAfter(index)
+    const position = index > this.end() ? null : positionIn(this.#wal, index)
+    if (position !== null) return { index, position }
+    throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', `this node cannot read entry ${index} at present`))
+  }
+
+  /**
+   * @param through - the last entry to consider
+   * @throws {HivemindError} HIVE_LOG_COMPACTED if the next entry is gone, or is a wanted event of unknown outcome
+   */
+  async read (query: EventQuery, through: Index): Promise<EventBatch> {
+    const end = Math.min(through, this.end(), query.after + SCAN.entriesMax)
+    const scan = new Scan(query, this.#record)
+    while (scan.index < end && !scan.isComplete) {
+      this.#expectEntriesAfter(scan.index)
+      const from = toIndex(scan.index + 1)
+      const last = toIndex(Math.min(end, scan.index + scan.wantedEntries()))
+      const entries = this.#wal.readCached(from, last) ?? await this.#wal.read(from, last, SCAN.chunkBytes)
+      if (entries.length === 0) break
+      scan.take(entries)
+    }
+    return { events: scan.events, scanned: scan.place() ?? this.placeAt(query.after) }
+  }
+
+  #expectEntriesAfter (index: Index): void {
+    const first = this.#wal.first()
+    if (index + 1 >= first) return
+    const message = `entry ${index + 1} was compacted; the log of this node begins at ${first}`
+    throw new HivemindError(errorOf('HIVE_LOG_COMPACTED', message))
+  }
+}
+
+/** Collects one batch from consecutive entries. */
+class Scan {
+  readonly events: LoggedEvent[] = []
+  isComplete = false
+  readonly #query: EventQuery
+  readonly #record: OutcomeRecord
+  readonly #types: ReadonlySet<string>
+  #last: StoredEntry | null = null
+  #eventBytes = 0
+  #scannedBytes = 0
+
+  constructor (query: EventQuery, record: OutcomeRecord) {
+    this.#query = query
+    this.#record = record
+    this.#types = new Set(query.types)
+  }
+
+  get index (): Index { return this.#last?.index ?? this.#query.after }
+
+  place (): Place | null { return this.#last && { index: this.#last.index, position: positionOfEntry(this.#last) } }
+
+  /** Entries beyond the batch would be verified in vain, so reads grow only when entries do not match. */
+  wantedEntries (): number {
+    const { after, limit } = this.#query
+    return Math.max(limit, this.index - after) - this.events.length
+  }
+
+  take (entries: readonly StoredEntry[]): void {
+    for (const entry of entries) {
+      const isTaken = this.#takeOne(entry)
+      if (isTaken) this.#last = entry
+      this.#scannedBytes += entry.payload.length
+      this.isComplete = !isTaken || this.events.length >= this.#query.limit || this.#scannedBytes >= SCAN.bytesMax
+      if (this.isComplete) return
+    }
+  }
+
+  /** @returns false if the batch must end before this entry */
+  #takeOne (entry: StoredEntry): boolean {
+    const mark = this.#record.markOf(entry.index)
+    const event = mark === 'refused' || mark === 'repeated' ? null : this.#wantedEventIn(entry)
+    if (event === null) return true
+    if (mark === 'unknown') {
+      if (this.#last === null) throw unknownOutcome(entry.index)
+      return false
+    }
+    this.#eventBytes += entry.payload.length
+    if (this.#eventBytes > this.#query.bytesMax && this.events.length > 0) return false
+    this.events.push(event)
+    return true
+  }
+
+  #wantedEventIn (entry: StoredEntry): LoggedEvent | null {
+    const envelope = entry.kind === 'command' ? decodeEnvelope(entry.payload) : null
+    if (envelope === null) return null
+    const found = eventIn(envelope)
+    if (found === null || !this.#types.has(found.event)) return null
+    const { at, actor } = envelope
+    const position = positionOfEntry(entry)
+    return { position, index: entry.index, type: found.event, payload: found.payload, at, actor }
+  }
+}
+
+const positionOfEntry = ({ index, chain }: StoredEntry): string =>
+  positionOf(index, (Buffer.isBuffer(chain) ? chain : Buffer.from(chain)).toString('hex', 0, POSITION_HASH_BYTES))
+
+function unknownOutcome (index: Index): HivemindError {
+  const message = `no record says whether the event in entry ${index} took effect`
+  const hint = 'Releases before 0.1.6 kept no such record. Continue from a later position.'
+  return new HivemindError(errorOf('HIVE_LOG_COMPACTED', message, { hint }))
+}

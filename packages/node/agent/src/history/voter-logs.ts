@@ -1,0 +1,130 @@
+/**
+ * Both sides of the call `log-history`, with which a node asks the voters for what its own log lacks. Every admitted
+ * member may call, because it may also copy the log. Only voters are asked, because only they are trusted with it.
+ */
+import { errorOf } from '@hivemind/api'
+import { HivemindError, type Index, type NodeId } from '@hivemind/base'
+import { isShutOut, isUnreachable } from '@hivemind/control'
+import type { Kernel } from '@hivemind/kernel'
+import type { PeerCalls } from '../calls/peer-calls.ts'
+import { lacksCall } from '../compat.ts'
+import type { EventBatch, EventQuery, LocalEvents, LoggedEvent } from './local-events.ts'
+import { type OutcomeRecord, type Outcomes, readOutcomes } from './outcome-record.ts'
+import { type Place, readPosition } from './position.ts'
+
+const CALL = 'log-history'
+const ANSWER_MS = 7_000
+/** An answer must fit into one frame. */
+const BATCH_BYTES_MAX = 512 * 1024
+
+type Question =
+  | { readonly type: 'first' | 'oldest' }
+  | { readonly type: 'place' | 'outcomes', readonly index: Index }
+  | { readonly type: 'events', readonly index: Index, readonly query: EventQuery }
+
+/** A voter that `lacks` something will not have it later. One that is `silent` may. */
+export type Replies<Answer> = AsyncGenerator<Answer | 'lacks' | 'silent', void, void>
+
+interface VoterLogOptions {
+  readonly kernel: Pick<Kernel, 'self' | 'control'>
+  readonly calls: Pick<PeerCalls, 'handle' | 'ask'>
+  readonly local: LocalEvents
+  readonly record: OutcomeRecord
+}
+
+export class VoterLogs {
+  readonly #options: VoterLogOptions
+
+  constructor (options: VoterLogOptions) {
+    this.#options = options
+    options.calls.handle(CALL, (given, from) => this.#serve(given, from))
+  }
+
+  /** Whether this node is a voter itself. */
+  includesSelf (): boolean {
+    const { self, control } = this.#options.kernel
+    return control.voters.includes(self)
+  }
+
+  starts (type: 'first' | 'oldest'): Replies<Place> { return this.#askEach({ type }, readPlace) }
+
+  places (index: Index): Replies<Place> { return this.#askEach({ type: 'place', index }, readPlace) }
+
+  outcomes (through: Index): Replies<Outcomes> {
+    return this.#askEach({ type: 'outcomes', index: through }, readOutcomes)
+  }
+
+  batches (query: EventQuery, through: Index): Replies<EventBatch> {
+    return this.#askEach({ type: 'events', index: through, query }, given => readBatch(given, query, through))
+  }
+
+  /** Ask the other voters one after another, for as long as the caller reads. */
+  async * #askEach<Answer> (question: Question, read: (given: unknown) => Answer | null): Replies<Answer> {
+    const { calls, kernel: { self, control } } = this.#options
+    const input = { ...question, lineage: control.lineage }
+    for (const voter of control.voters.filter(id => id !== self)) {
+      if (isUnreachable(control, voter)) {
+        yield 'silent'
+        continue
+      }
+      try {
+        yield read(await calls.ask(voter, CALL, input, AbortSignal.timeout(ANSWER_MS))) ?? 'silent'
+      } catch (error) {
+        yield isCompacted(error) || lacksCall(error) ? 'lacks' : 'silent'
+      }
+    }
+  }
+
+  async * #serve (given: unknown, from: NodeId): AsyncGenerator<unknown, void, void> {
+    const { control } = this.#options.kernel
+    if (!control.members.has(from) || isShutOut(control, from))
+      throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', 'only an admitted member may read the log'))
+    if (!isQuestion(given)) throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `the call ${CALL} is malformed`))
+    if (given.lineage !== control.lineage)
+      throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', 'a recovery lies between the logs of the two nodes'))
+    yield await this.#answer(given)
+  }
+
+  async #answer (question: Question): Promise<Place | Outcomes | EventBatch> {
+    const { local, record } = this.#options
+    switch (question.type) {
+      case 'first': return local.first()
+      case 'oldest': return local.oldest()
+      case 'place': return local.placeAt(question.index)
+      case 'outcomes': return record.through(question.index)
+      case 'events': {
+        const { query, index } = question
+        return await local.read({ ...query, bytesMax: Math.min(query.bytesMax, BATCH_BYTES_MAX) }, index)
+      }
+    }
+  }
+}
+
+export const isCompacted = (error: unknown): error is HivemindError =>
+  error instanceof HivemindError && error.code === 'HIVE_LOG_COMPACTED'
+
+const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
+
+function isQuestion (given: unknown): given is Question & { readonly lineage: unknown } {
+  const { type, index, query } = Object(given) as Record<string, unknown>
+  if (type === 'first' || type === 'oldest') return true
+  if (type === 'place' || type === 'outcomes') return isCount(index)
+  const { after, types, limit, bytesMax } = Object(query) as EventQuery
+  return type === 'events' && [index, after, limit, bytesMax].every(isCount) && limit > 0 && Array.isArray(types)
+}
+
+function readPlace (given: unknown): Place | null {
+  const { index, position } = Object(given) as Record<string, unknown>
+  const place = typeof position === 'string' ? readPosition(position) : null
+  return place?.index === index ? place : null
+}
+
+/** @returns null unless the batch makes progress, and has only wanted events, in order */
+function readBatch (given: unknown, { after, types, limit }: EventQuery, through: Index): EventBatch | null {
+  const { events, scanned } = Object(given) as EventBatch
+  if (!Array.isArray(events) || events.length > limit || readPlace(scanned) === null) return null
+  const isValid = (event: LoggedEvent, nth: number): boolean =>
+    readPlace(event) !== null && event.index > (events[nth - 1]?.index ?? after) && event.index <= scanned.index &&
+    types.includes(event.type) && typeof event.at === 'number' && typeof event.actor === 'string'
+  return scanned.index > after && scanned.index <= through && events.every(isValid) ? { events, scanned } : null
+}
