@@ -1,4 +1,8 @@
-/** The thread that commits for a busy log writes what the thread pool would, and reports what fails. */
+/**
+ * The thread that commits for a busy log writes what the thread pool would, and reports what fails.
+ *
+ * Own process: a process has one commit thread, which earlier files may have started.
+ */
 import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
