@@ -67,7 +67,7 @@ function select ({ long, changed, fast, rewrite }: Options, words: readonly stri
   if (words.length > 1) throw new Error(`--changed takes one commit, found ${words.join(' ')}`)
   const all = findTests(root, []).filter(isWanted)
   const paths = changed ? changedPaths(root, words[0] ?? 'HEAD') : []
-  const reached = changed ? reachedTests(root, all, paths) : all
+  const reached = changed ? reachedTests(root, all, paths) : all.filter(file => file !== REPOSITORY_TEST)
   const files = reached.filter(file => long ? isLong(file) : !isLong(file) || isOfChangedRole(file, paths))
   const command = ['npm run test:long', ...changed ? ['-- --changed', ...words] : []].join(' ')
   const left = long ? 0 : reached.length - files.length

@@ -1,6 +1,6 @@
 /**
- * Runs the checks of the repository itself: types, lint, tidy, docs. `npm run check` runs them directly, so `test:fast`
- * skips this file.
+ * `npm run test:repository`: the checks of the repository itself, which are types, lint, tidy and docs. `npm run check`
+ * runs them directly.
  *
  * A failure prints the output of the check.
  */

@@ -2,7 +2,7 @@
  * Builds the packages for `npm ci`, `npm start` and tests with real agents, which run the bundled programs as users do.
  *
  * Compares modification times; starts the compiler and the bundler if a source is newer than the bundle. It does not
- * check types, which would take four times as long: `npm test` does that once, for sources and tests together.
+ * check types, which would take four times as long: `test:repository` does that, for sources and tests together.
  */
 import { spawnSync } from 'node:child_process'
 import { readdirSync, statSync } from 'node:fs'

@@ -4,7 +4,7 @@ import { join, relative, resolve } from 'node:path'
 
 const SUFFIX = '.test.ts'
 const SCENARIOS = 'test'
-/** Types, lint, tidy and docs as a test; `npm run check` runs them directly. */
+/** Types, lint, tidy and docs as a test. It is in neither suite, but a step of its own in `.ci/run`. */
 export const REPOSITORY_TEST = 'scripts/test/repository.test.ts'
 
 /**

@@ -7,7 +7,7 @@ import { isAlwaysInGate, isLong, runsAlone } from './suites.ts'
 const SIDE_BY_SIDE = 3
 /** For a file that has no recorded duration yet. */
 const ASSUMED_SECONDS = { long: 60, quick: 1 }
-/** What is left of the 35 minutes of CI after `npm test` and the installs, with a margin for slower machines. */
+/** What is left of the 35 minutes of CI after its other steps and the installs, with a margin for slower machines. */
 export const GATE_SECONDS = 19 * 60
 
 const secondsOf = (file: string, durations: Durations): number =>

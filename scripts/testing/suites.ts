@@ -1,5 +1,5 @@
 /**
- * The two suites. `npm test` takes about ten minutes on two slow cores, with its installs; `npm run test:long` has
+ * The two suites. `npm test` takes about seven minutes on two slow cores, with its installs; `npm run test:long` has
  * every other file. A new scenario is long, and a new test of a package is quick, unless it is listed here. Pure.
  */
 
