@@ -77,6 +77,9 @@ export const LIMITS = {
   rolesMax: 256,
   roleMembersMax: 1_000,
   roleWordsMax: 64,
+  /** Consumers of one role, and the text of a position in the log. */
+  roleConsumersMax: 16,
+  positionBytesMax: 128,
   /** The code of a role: its archive, what it contains, and the archives that a node stores. */
   codeArchiveBytesMax: 64 * 1024 * 1024,
   codeBytesMax: 512 * 1024 * 1024,

@@ -33,6 +33,14 @@ const declaresSize = ({ body }: Content): boolean =>
 const concernsShutOut = ({ type, body }: Content): boolean =>
   type === 'member-readmitted' || (type === 'epoch-bumped' && Object(body).absent !== undefined)
 
+/** Whether an entry is about consumers, or gives a role some. Members of 0.1.5 would store the role without them. */
+function concernsConsumers ({ type, body }: Content): boolean {
+  if (type === 'role-enabled' || type === 'role-update-begun') return Object(body).consumes !== undefined
+  if (type !== 'processes-added') return type.startsWith('consumer-')
+  const { enables } = Object(body)
+  return Array.isArray(enables) && enables.some(role => Object(role).consumes !== undefined)
+}
+
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
   readonly name: string
@@ -54,7 +62,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'join tokens for the successor of a node', since: '0.1.1', isIn: namesReplaced },
   { name: 'a role that protects kinds, or has actions for admins', since: '0.1.2', isIn: declaresRights },
   { name: 'choosing who may use hivemind-lite', since: '0.1.3', isIn: changesSetting('lite.access') },
-  { name: 'shutting out absent nodes', since: '0.1.4', isIn: concernsShutOut }
+  { name: 'shutting out absent nodes', since: '0.1.4', isIn: concernsShutOut },
+  { name: 'a role that consumes events', since: '0.1.6', isIn: concernsConsumers }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

@@ -156,6 +156,11 @@ export const errors = defineErrors({
     'The manifest of the role does not declare this write.',
     'Add it to `proposes` in the manifest and enable the role again.'
   ),
+  HIVE_CONSUMER_UNKNOWN: missing('The role has no consumer of this name.', 'List them: hivemind role show NAME.'),
+  HIVE_CONSUMER_POSITION: conflict(
+    'The consumer cannot go to this place in the log.',
+    'See where it is: hivemind role show NAME. See the possible places: hivemind role seek --help.'
+  ),
   HIVE_MEMBER_DRAINING: conflict(
     'The member is draining and gets no new work.',
     'Choose another member, or cancel the drain: hivemind node drain NAME --undo.'

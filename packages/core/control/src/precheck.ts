@@ -27,6 +27,7 @@ import { checkKindDefined, checkKindRemoved } from './registry/kinds.ts'
 import { checkSpelling } from './registry/new-keys.ts'
 import { checkResourceChanged, checkResourceCreated, checkResourceRemoved } from './registry/resources.ts'
 import { checkKeyClaimed, checkKeyReleased } from './registry/unique-keys.ts'
+import { checkConsumerCheckpointed, checkConsumerMoved } from './roles/consumers.ts'
 import { checkRoleDisabled, checkRoleEnabled, checkRoleGranted, checkRoleWrote, writtenEntry } from './roles/roles.ts'
 import { checkRoleUpdateBegun, checkRoleUpdateDecided, checkRoleUpdateReported } from './roles/rolling-update.ts'
 import {
@@ -94,6 +95,8 @@ export function checkEntry (control: Control, entry: KnownEnvelope): ErrorDetail
     case 'role-disabled': return checkRoleDisabled(control, entry.body)
     case 'role-granted': return checkRoleGranted(control, entry.body)
     case 'role-wrote': return checkRoleWrote(control, entry.body) ?? checkEntry(control, writtenEntry(entry))
+    case 'consumer-checkpointed': return checkConsumerCheckpointed(control, entry.body)
+    case 'consumer-moved': return checkConsumerMoved(control, entry.body)
     default: return checkWorkEntry(control, entry)
   }
 }

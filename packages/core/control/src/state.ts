@@ -5,6 +5,7 @@
  * in snapshots and hashed, so their fields must not be renamed.
  */
 import type { ClusterId, Epoch, Fingerprint, Index, NodeId, Tags, Term, WallMs } from '@hivemind/base'
+import type { Checkpoint } from './entries/consumers.ts'
 import type { CatchUp, JobTask } from './entries/cron.ts'
 import type { Accuser, Claim, RoleSource, RoleSpec, TokenProof } from './entries/envelope.ts'
 import type { Target } from './entries/tasks.ts'
@@ -202,6 +203,26 @@ export interface Grant {
   readonly at: WallMs
 }
 
+/** A durable consumer of a role (roles/consumers.ts). */
+export interface Consumer {
+  /** `role/name/member`. */
+  readonly id: string
+  readonly role: string
+  readonly name: string
+  /** One node of a role for every node, or empty. */
+  readonly member: NodeId | ''
+  /** The entry after which it started; null for the oldest kept event. */
+  readonly start: Index | null
+  readonly checkpoint: Checkpoint
+  /** The entry that moved it last, or else started it, and the target of that move. */
+  readonly movedIndex: Index
+  readonly target: Index | null
+  /** The entries of the restores and recoveries since it first appeared. */
+  readonly recoveries: readonly Index[]
+  /** Whether no admin has moved it since the last of them. If it has a store, it waits for that. */
+  readonly isUnconfirmed: boolean
+}
+
 export interface EpochChange {
   readonly epoch: Epoch
   readonly index: Index
@@ -247,6 +268,7 @@ export interface Control {
   readonly settings: Map<string, Setting>
   readonly roles: Map<string, Role>
   readonly grants: Map<string, Grant>
+  readonly consumers: Map<string, Consumer>
   readonly tasks: Map<string, Task>
   readonly ledger: Map<string, LedgerRow>
   readonly jobs: Map<string, CronJob>

@@ -30,6 +30,7 @@ import { applyProcessesAdded, applyProcessRemoved, applyProcessWanted } from './
 import { applyKindDefined, applyKindRemoved } from './registry/kinds.ts'
 import { applyResourceChanged, applyResourceCreated, applyResourceRemoved } from './registry/resources.ts'
 import { applyKeyClaimed, applyKeyReleased } from './registry/unique-keys.ts'
+import { applyConsumerCheckpointed, applyConsumerMoved, mayStartConsumers, startConsumers } from './roles/consumers.ts'
 import { applyRoleDisabled, applyRoleEnabled, applyRoleGranted, writtenEntry } from './roles/roles.ts'
 import {
   applyRoleUpdateBegun, applyRoleUpdateDecided, applyRoleUpdateReported, skipLostTurns
@@ -61,6 +62,7 @@ export function step (control: Control, committed: CommittedEntry): Outcome {
     reassignTasks(control, index)
     skipLostTurns(control, index)
   }
+  if (changes.some(mayStartConsumers)) startConsumers(control, index)
   expireAnswers(control)
   return { index, term, epoch: control.epoch, error, repeats, changes }
 }
@@ -146,6 +148,8 @@ function applyEntry (control: Control, entry: Exclude<KnownEnvelope, { type: 'jo
     case 'role-update-decided': return applyRoleUpdateDecided(control, entry, at)
     case 'role-wrote': return applyEntry(control, writtenEntry(entry))
     case 'event-appended': return applyEventAppended(control)
+    case 'consumer-checkpointed': return applyConsumerCheckpointed(control, entry.body)
+    case 'consumer-moved': return applyConsumerMoved(control, entry.body, at)
     default: return applyWorkEntry(control, entry, at)
   }
 }

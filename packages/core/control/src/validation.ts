@@ -86,6 +86,8 @@ const SHAPES: { readonly [Type in EntryType]: Shape } = {
   'role-update-begun': roles.updateBegun,
   'role-update-reported': roles.updateReported,
   'role-update-decided': roles.updateDecided,
+  'consumer-checkpointed': roles.consumerCheckpointed,
+  'consumer-moved': roles.consumerMoved,
   'task-added': tasks.added,
   'task-begun': tasks.begun,
   'task-reported': tasks.reported,

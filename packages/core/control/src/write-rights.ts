@@ -107,6 +107,7 @@ function mayWrite (control: Control, writer: NodeId, { type, body }: Draft, now:
     case 'key-released': return !isName(String(fields['key'])) && !touchesAdminKind(control, { type, body })
     case 'event-appended':
     case 'role-update-reported':
+    case 'consumer-checkpointed':
     case 'task-begun':
     case 'task-reported': return true
     case 'resource-created':

@@ -18,6 +18,7 @@ export {
   type Receive, requireApp, unmetInput
 } from './definition/asks.ts'
 export type { CommandInput } from './definition/commands.ts'
+export type { Consumer, ConsumerContext, EventOf, LoggedEvent } from './definition/consumers.ts'
 export {
   type ConfigCheck, defineRole, type Role, type RoleDefinition, type Sample, type TrackingRoleDefinition
 } from './definition/definition.ts'

@@ -28,6 +28,8 @@ import type { Cluster, LogPosition, RoleFact, Self } from './state/state.ts'
 
 /** Exit code after an invalid message of the agent. */
 const EXIT_PROTOCOL = 76
+/** The agent gets at most one sign of a consumer's progress in this time. */
+const PROGRESS_MS = 1_000
 
 class RoleMain {
   readonly #lines: NdjsonStream
@@ -83,6 +85,7 @@ class RoleMain {
       case 'reply': return this.#takeReply(message)
       case 'ask': return void this.#asks?.answer(message).then(answered => this.#send(answered))
       case 'act': return void this.#act(message)
+      case 'consume': return void this.#consume(message)
       case 'cease': return this.#runningActions.get(message.id)?.abort(new Error('the action was cancelled'))
       case 'ping': return this.#send({
         type: 'pong', id: message.id, rssBytes: process.memoryUsage.rss(), activity: this.#runner?.activity,
@@ -181,6 +184,19 @@ class RoleMain {
     const { outcome, result, problem } = actionResult
     this.#runningActions.delete(id)
     this.#send({ type: 'acted', id, outcome, result: result as (FromRole & { type: 'acted' })['result'], problem })
+  }
+
+  async #consume ({ call }: FromAgent & { type: 'consume' }): Promise<void> {
+    const { consumer } = call
+    let toldMs = performance.now()
+    const progress = (): void => {
+      if (performance.now() - toldMs < PROGRESS_MS) return
+      toldMs = performance.now()
+      this.#send({ type: 'consuming', consumer })
+    }
+    const outcome = await this.#runner?.consume(call, progress) ?? { type: 'interrupted' }
+    toldMs = Infinity // A timer that this call has left behind says nothing about the next call.
+    this.#send({ type: 'consumed', consumer, outcome })
   }
 
   async #revoke ({ reason, after, isNodeRemoved }: FromAgent & { type: 'revoke' }): Promise<void> {

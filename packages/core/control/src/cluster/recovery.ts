@@ -11,6 +11,7 @@ import { errorOf } from '../errors.ts'
 import { addMember, checkName, removeMember } from '../members/members.ts'
 import { readmit } from '../members/shut-out.ts'
 import { setWanted } from '../members/voters.ts'
+import { suspendConsumers } from '../roles/consumers.ts'
 import type { Control } from '../state.ts'
 import { addEpoch, drop, setFields } from '../state-hash.ts'
 
@@ -37,6 +38,7 @@ export function applyClusterRecovered (
   // A backup may have been in many hands, so the tokens in it must not admit anyone.
   if (how === 'restore') dropInvitations(control)
   setFields(control, { lineage })
+  suspendConsumers(control, index)
   addEpoch(control, { epoch: toEpoch(control.epoch + 1), index, at, reason, actor })
   return [
     ...lost.flatMap(id => [...removeMember(control, id, 'removed', reason, index)]),

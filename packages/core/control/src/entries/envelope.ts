@@ -5,6 +5,7 @@
  * and is counted, and changes nothing else.
  */
 import type { ClusterId, Epoch, Index, NodeId, Tags, WallMs } from '@hivemind/base'
+import type { ConsumerBodies, ConsumerSpec } from './consumers.ts'
 import type { CronBodies } from './cron.ts'
 import type { ProcessBodies, ProcessTemplate } from './processes.ts'
 import type { Protections } from './protections.ts'
@@ -89,6 +90,8 @@ export interface RoleSpec {
   readonly kinds?: readonly KindSpec[]
   /** Since 0.1.2; absent for none beyond those of the catalogue. */
   readonly protects?: Protections
+  /** Since 0.1.6; absent for none. */
+  readonly consumes?: readonly ConsumerSpec[]
 }
 
 /**
@@ -107,7 +110,7 @@ export interface RoleEnabled extends RoleSpec {
 }
 
 /** The body of every entry type of this release. */
-export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, SecretBodies {
+export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, SecretBodies, ConsumerBodies {
   /** The first entry of every log. The founder is the only voter. */
   'cluster-created': { readonly cluster: ClusterId, readonly name: string, readonly founder: Claim }
   /**

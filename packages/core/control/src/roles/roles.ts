@@ -30,7 +30,7 @@ export const grantsOf = ({ grants }: Pick<Control, 'grants'>, role: string): rea
 
 /** The version of a role that a member should run now; differs between members during a rolling update. */
 export function roleAt (role: Role, member: NodeId): Role {
-  const { update, ...rest } = role
+  const { update, consumes: _replaced, ...rest } = role
   if (update === undefined || (update.turn !== member && !update.done.includes(member))) return role
   return { ...rest, ...update.to, revision: update.revision }
 }
@@ -97,16 +97,25 @@ const mayHold = (control: HolderTables, role: Role, member: NodeId): boolean =>
   fenceOf(control, role.id, member) !== null ||
   (runsOn(control, role, member) && grantsOf(control, role.id).length < role.holders)
 
+/** Consumers have no partitions, so only one node at a time may follow a position. */
+export function checkConsumerHolders (role: string, { consumes, holders, degraded }: RoleSpec): ErrorDetails | null {
+  if (consumes === undefined || holders === 0 || (holders === 1 && degraded === 'stop')) return null
+  const expected = 'one holder that stops without a quorum, or every node'
+  return errorOf('HIVE_FACT_MALFORMED', `role ${role} has consumers, so it needs ${expected}`)
+}
+
 export function checkRoleEnabled (
-  control: Pick<Control, 'roles' | 'members'> & KindTables, { role, from, members, kinds }: EntryBodies['role-enabled']
+  control: Pick<Control, 'roles' | 'members'> & KindTables, body: EntryBodies['role-enabled']
 ): ErrorDetails | null {
+  const { role, from, members, kinds } = body
   const revision = control.roles.get(role)?.revision ?? 0
   if (revision !== from) {
     return errorOf('HIVE_ROLE_CHANGED', `role ${role} is at revision ${revision}, and the command is based on ${from}`)
   }
   const stranger = members.find(id => !control.members.has(id))
   if (stranger !== undefined) return errorOf('HIVE_MEMBER_UNKNOWN', `${stranger} is no member`)
-  if (from > 0 || control.roles.size < LIMITS.rolesMax) return checkRoleKinds(control, role, kinds)
+  if (from > 0 || control.roles.size < LIMITS.rolesMax)
+    return checkConsumerHolders(role, body) ?? checkRoleKinds(control, role, kinds)
   return errorOf('HIVE_ROLE_LIMIT', `the cluster has ${control.roles.size} roles, the maximum`)
 }
 
@@ -134,7 +143,7 @@ export function applyRoleEnabled (
 export const copySpec = (
   {
     version, holders, performs, requires, bootstrapRequires, degraded, watches, publishes, feedKiB, observes, proposes,
-    config, actions, processes, kinds, protects
+    config, actions, processes, kinds, protects, consumes
   }: RoleSpec
 ): RoleSpec => ({
   version, holders, degraded, config, performs: [...performs], requires: [...requires],
@@ -152,6 +161,9 @@ export const copySpec = (
   }),
   ...(processes === undefined ? {} : { processes: processes.map(copyTemplate) }),
   ...(kinds === undefined ? {} : { kinds: kinds.map(({ kind, schema }) => ({ kind, schema })) }),
+  ...(consumes === undefined ? {} : {
+    consumes: consumes.map(({ name, events, from, resumes }) => ({ name, events: [...events], from, resumes }))
+  }),
   ...(protects === undefined ? {} : {
     protects: {
       reserved: [...protects.reserved], privileged: [...protects.privileged], admin: [...protects.admin],
@@ -221,10 +233,11 @@ export function applyRoleGranted (
 }
 
 /**
- * A member was removed: drop its grants, and remove it from the members of roles. A role that was limited to it alone
- * keeps it, since an empty list would mean all members; so that role runs nowhere.
+ * A member was removed: drop its grants and consumers, and remove it from the members of roles. A role that was limited
+ * to it alone keeps it, since an empty list would mean all members; so that role runs nowhere.
  */
 export function releaseRoles (control: Control, member: NodeId): void {
+  for (const one of [...control.consumers.values()]) if (one.member === member) drop(control, 'consumers', one.id)
   for (const grant of [...control.grants.values()]) if (grant.member === member) drop(control, 'grants', grant.id)
   for (const role of [...control.roles.values()]) {
     if (!role.members.includes(member) || (role.members.length < 2 && role.selector === undefined)) continue

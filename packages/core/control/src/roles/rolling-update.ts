@@ -15,7 +15,7 @@ import { errorOf } from '../errors.ts'
 import type { Control, Role, RoleUpdate } from '../state.ts'
 import { put } from '../state-hash.ts'
 import { checkRoleKinds, defineRoleKinds } from './kinds.ts'
-import { copySpec, fenceOf, holdersOf } from './roles.ts'
+import { checkConsumerHolders, copySpec, fenceOf, holdersOf } from './roles.ts'
 import { copySource, previousVersion } from './source.ts'
 
 const roleInUpdate = (control: Control, name: string): (Role & { readonly update: RoleUpdate }) | null => {
@@ -36,7 +36,7 @@ export function checkRoleUpdateBegun (control: Control, body: EntryBodies['role-
   if (role.update !== undefined)
     return errorOf('HIVE_ROLE_UPDATING', `role ${name} is being updated to ${role.update.to.version}`)
   return role.holders === holders
-    ? checkRoleKinds(control, name, body.kinds)
+    ? checkConsumerHolders(name, body) ?? checkRoleKinds(control, name, body.kinds)
     : errorOf('HIVE_ROLE_UPDATE', `role ${name} has ${role.holders} holders, and the new version ${holders}; an update cannot change that`)
 }
 
@@ -56,7 +56,7 @@ function nextTurn (control: Control, role: Role, update: RoleUpdate, index: Inde
   const [turn = ''] = holdersLeft(control, role, update)
   if (turn !== '') put(control, 'roles', role.id, { ...role, update: { ...update, turn, failed: null } })
   else {
-    const { update: _over, previous: _previous, ...rest } = role
+    const { update: _over, previous: _previous, consumes: _replaced, ...rest } = role
     put(control, 'roles', role.id, {
       ...rest, ...update.to, ...previousVersion(role, update.to.source), revision: update.revision, changedIndex: index,
       changedAt: at

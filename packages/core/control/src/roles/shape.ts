@@ -46,6 +46,10 @@ const kinds: Check = either(exactly(undefined), check(
 
 const optionalFields = either(exactly(undefined), items(named(NAMES.kindField)))
 
+const consumer = shaped({
+  name, events: listOf(event, LIMITS.roleWordsMax, 1), from: oneOf('now', 'oldest'), resumes: shape.flag
+}, 'a consumer')
+
 const manifest: Shape = {
   version, holders: whole(0, HOLDERS_MAX), performs: items(capability), requires: items(capability),
   bootstrapRequires: items(capability), degraded: oneOf('continue', 'stop'),
@@ -68,7 +72,8 @@ const manifest: Shape = {
   protects: either(exactly(undefined), shaped({
     reserved: items(kind), privileged: items(kind), admin: items(named(NAMES.kindField)),
     data: optionalFields, managed: optionalFields, secrets: optionalFields
-  }, 'protected kinds'))
+  }, 'protected kinds')),
+  consumes: either(exactly(undefined), listOf(consumer, LIMITS.roleConsumersMax, 1))
 }
 
 export const enabled: Shape = { role: name, ...manifest, source, members, selector, user, from: whole(0) }
@@ -106,3 +111,17 @@ export const stored = shaped({
 export const storedGrant = shaped({
   id: shape.bounded(256), role: name, member: shape.id, fence: whole(1), at: whole(0)
 }, 'a grant')
+
+const place = either(exactly(null), whole(0))
+const memberOrAll = either(exactly(''), shape.id)
+const checkpoint: Shape = {
+  applied: either(exactly(null), shape.bounded(LIMITS.positionBytesMax)), scanned: place, movedIndex: whole(1)
+}
+export const consumerCheckpointed: Shape = {
+  role: name, consumer: name, member: shape.id, fence: whole(1), ...checkpoint
+}
+export const consumerMoved: Shape = { role: name, consumer: name, member: memberOrAll, target: place }
+export const storedConsumer = shaped({
+  id: shape.bounded(256), role: name, name, member: memberOrAll, start: place, checkpoint, movedIndex: whole(1),
+  target: place, recoveries: listOf(whole(1)), isUnconfirmed: shape.flag
+}, 'a consumer')

@@ -109,6 +109,7 @@ const SNAPSHOT: Shape = {
   settings: either(exactly(undefined), listOf(setting)),
   roles: either(exactly(undefined), listOf(roles.stored, LIMITS.rolesMax)),
   grants: either(exactly(undefined), listOf(roles.storedGrant)),
+  consumers: either(exactly(undefined), listOf(roles.storedConsumer)),
   tasks: either(exactly(undefined), listOf(tasks.storedTask, LIMITS.tasksMax)),
   ledger: either(exactly(undefined), listOf(tasks.storedRow, LIMITS.taskRowsMax)),
   jobs: either(exactly(undefined), listOf(tasks.storedJob, LIMITS.jobsMax)),
@@ -135,12 +136,12 @@ export function findDamage (value: unknown): string | null {
 function inconsistency (state: ControlSnapshot): string | null {
   const { members, tombstones, failures = [], tokens, requests, epochs, sessions, appliedIndex } = state
   const { resources = [], keys = [], settings = [], roles: enabled = [], grants = [], tasks: wanted = [],
-    ledger = [], jobs = [], kinds = [], releases = [], secretKeys = [], secrets: kept = [] } = state
+    ledger = [], jobs = [], kinds = [], releases = [], secretKeys = [], secrets: kept = [], consumers = [] } = state
   if (!distinct(members.map(({ id }) => id))) return 'two members have one identity'
   if (!distinct(members.map(({ name }) => name))) return 'two members have one name'
   const tables = {
     tombstones, failures, tokens, requests, resources, keys, settings, roles: enabled, grants, tasks: wanted, ledger,
-    jobs, kinds, releases, secretKeys, secrets: kept
+    jobs, kinds, releases, secretKeys, secrets: kept, consumers
   }
   for (const [what, rows] of Object.entries(tables)) {
     if (!distinct(rows.map(({ id }) => id))) return `two ${what} have one id`

@@ -12,8 +12,27 @@ import { definitionBytes } from '../registry/resources.ts'
 import { answersOf, countOf, type StoredAnswers, storedAnswers } from '../session-answers.ts'
 import { start } from '../start.ts'
 import type {
-  Control, CronJob, EpochChange, Failure, Grant, JoinRequest, KeyClaim, Kind, LedgerRow, Member, NeededRelease,
-  Resource, Role, Secret, SecretKey, Session, Setting, Task, Token, Tombstone
+  Consumer,
+  Control,
+  CronJob,
+  EpochChange,
+  Failure,
+  Grant,
+  JoinRequest,
+  KeyClaim,
+  Kind,
+  LedgerRow,
+  Member,
+  NeededRelease,
+  Resource,
+  Role,
+  Secret,
+  SecretKey,
+  Session,
+  Setting,
+  Task,
+  Token,
+  Tombstone
 } from '../state.ts'
 import { recomputeHash, rowStartsOf, TABLES } from '../state-hash.ts'
 import { pendingTasks } from '../tasks/tasks.ts'
@@ -52,6 +71,7 @@ export interface ControlSnapshot {
   /** Absent when there are none. */
   readonly roles?: readonly Role[]
   readonly grants?: readonly Grant[]
+  readonly consumers?: readonly Consumer[]
   readonly tasks?: readonly Task[]
   readonly ledger?: readonly LedgerRow[]
   readonly jobs?: readonly CronJob[]
@@ -90,6 +110,7 @@ export function exportState (control: Control): ControlSnapshot {
     ...(control.settings.size === 0 ? {} : { settings: [...control.settings.values()] }),
     ...(control.roles.size === 0 ? {} : { roles: [...control.roles.values()] }),
     ...(control.grants.size === 0 ? {} : { grants: [...control.grants.values()] }),
+    ...(control.consumers.size === 0 ? {} : { consumers: [...control.consumers.values()] }),
     ...(control.tasks.size === 0 ? {} : { tasks: [...control.tasks.values()] }),
     ...(control.ledger.size === 0 ? {} : { ledger: [...control.ledger.values()] }),
     ...(control.jobs.size === 0 ? {} : { jobs: [...control.jobs.values()] }),

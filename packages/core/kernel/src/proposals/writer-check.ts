@@ -6,7 +6,7 @@ import { isReturningVoter } from './resigned-voters.ts'
 
 /** Entries in which a member reports on its own roles and tasks. */
 const OWN_MEMBER_TYPES: ReadonlySet<string> =
-  new Set(['role-wrote', 'role-update-reported', 'task-begun', 'task-reported'])
+  new Set(['role-wrote', 'role-update-reported', 'consumer-checkpointed', 'task-begun', 'task-reported'])
 
 /** @param draft - it is well-formed */
 export function writerError (kernel: Kernel, requester: Requester, draft: Draft): ErrorDetails | null {

@@ -39,8 +39,8 @@ export interface Context<Config, View = unknown> extends SecretReader, SecretWri
   /** Set the status line in `hivemind role show`. */
   readonly report: (text: string) => void
   /**
-   * Tell the agent that a long `reconcile` has got further. It is cheap enough for each item or chunk. `report` and the
-   * first write of each resource count as well.
+   * Tell the agent that a long `reconcile` or `apply` has got further. It is cheap enough for each item or chunk.
+   * `report` counts as well, and in `reconcile` so does the first write of each resource.
    */
   readonly progress: () => void
   /**

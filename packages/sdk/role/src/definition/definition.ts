@@ -16,6 +16,7 @@ import type { ResourceRow, RoleState, Self } from '../state/state.ts'
 import type { StateTracker } from '../state/state-tracker.ts'
 import { type Ask, broadcastsOf, type Receive } from './asks.ts'
 import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
+import { type Consumer, type Consumers, type EventSchemas, manifestConsumers } from './consumers.ts'
 import {
   type Action, type AnyAction, manifestAction, type Release, type ReleaseDetails, type ReleaseReason,
   type ResourceVerdict, type ResourceWrite, releaseOf, runAction, type Sleep, sleepOf
@@ -34,6 +35,7 @@ export interface ConfigCheck<Config> {
 }
 
 type Inputs = Readonly<Record<string, z.ZodType<Readonly<Record<string, unknown>>>>>
+type EventsByConsumer = Readonly<Record<string, EventSchemas>>
 
 /** A state for `hivemind role test`. */
 export interface Sample {
@@ -48,8 +50,9 @@ type Collector<Config, View, Item> = (context: Context<Config, View>) => Promise
 type KindSchema = NonNullable<ManifestInput['kinds']>[number]['schema']
 
 export interface RoleDefinition<
-  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs
-> extends Omit<ManifestInput, 'actions' | 'processes' | 'kinds' | 'publishes' | 'feedKiB'> {
+  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs,
+  Events extends EventsByConsumer = EventsByConsumer
+> extends Omit<ManifestInput, 'actions' | 'consumes' | 'processes' | 'kinds' | 'publishes' | 'feedKiB'> {
   /** Schema of its configuration. A field without a default must be set when the role is enabled. */
   readonly config: Schema
   /**
@@ -94,8 +97,8 @@ export interface RoleDefinition<
    */
   readonly releaseMs?: number
   /**
-   * How long `reconcile` may run without progress (see `context.progress`) before the process is restarted: from 5,000
-   * to a day. Without it, such a role is only reported.
+   * How long `reconcile` or a call of a consumer may run without progress (see `context.progress`) before the process
+   * is restarted: from 5,000 to a day. Without it, such a role is only reported.
    */
   readonly stallMs?: number
   /**
@@ -143,6 +146,8 @@ export interface RoleDefinition<
   readonly receives?: Readonly<Record<string, Receive<z.output<Schema>, NoInfer<View>>>>
   /** Commands that it adds to the command line, by name: `hivemind ROLE NAME`. Each sends one of its asks. */
   readonly commands?: Readonly<Record<string, CommandInput>>
+  /** Durable consumers of events, by name. They start after the first `reconcile`, and run in parallel with it. */
+  readonly consumes?: { readonly [Name in keyof Events]: Consumer<z.output<Schema>, Events[Name], NoInfer<View>> }
   /** Actions for tasks, by name. An action runs in parallel with `reconcile`. */
   readonly actions?: { readonly [Name in keyof Actions]: Action<z.output<Schema>, Actions[Name], NoInfer<View>> }
   /**
@@ -162,8 +167,9 @@ export interface RoleDefinition<
 
 /** A role with a large state: instead of `select`, a tracker gets the changes, so that each costs what it touches. */
 export interface TrackingRoleDefinition<
-  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs
-> extends Omit<RoleDefinition<Schema, View, Actions>, 'select'> {
+  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs,
+  Events extends EventsByConsumer = EventsByConsumer
+> extends Omit<RoleDefinition<Schema, View, Actions, Events>, 'select'> {
   readonly track: (config: z.output<Schema>) => StateTracker<View>
   readonly select?: undefined
 }
@@ -204,6 +210,8 @@ export interface Role {
   readonly asks: Readonly<Record<string, Ask>>
   /** Topics on which it sends broadcasts. Absent in roles of earlier releases. */
   readonly broadcasts?: readonly string[]
+  /** Absent in roles of earlier releases. */
+  readonly consumers?: Consumers
   /** Absent for roles that run none. */
   readonly programs?: Readonly<Record<string, Program>>
   /** Absent for roles without commands. */
@@ -226,29 +234,32 @@ const MARK = 'hivemind-role/1'
  * @throws {HivemindError} HIVE_ROLE_MANIFEST with the name of the invalid field
  */
 export function defineRole<
-  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Record<never, never>
+  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Record<never, never>,
+  Events extends EventsByConsumer = Record<never, never>
 > (
-  definition: RoleDefinition<Schema, View, Actions> | TrackingRoleDefinition<Schema, View, Actions>
+  definition: RoleDefinition<Schema, View, Actions, Events> | TrackingRoleDefinition<Schema, View, Actions, Events>
 ): Role & { readonly mark: typeof MARK } {
   checkDefinition(definition)
   const {
     config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
     commands = {}, samples = [{ state: {} }], actions, processes = {}, kinds = {}, release, releaseMs, every = {},
     schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, problems,
-    metrics, ports, sleep, pending, endsChildren, stallMs, losses, ...rest
+    metrics, ports, sleep, pending, endsChildren, stallMs, losses, consumes, ...rest
   } = { track: undefined, ...definition }
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
+  const consumers = (consumes ?? {}) as Consumers
   const manifest = readManifest({
     ...withLastRuns(rest, schedules), ...topicsOf(publishes), actions: [...actionsByName].map(manifestAction),
-    processes: templates, kinds: Object.entries(kinds).map(([kind, schema]) => ({ kind, schema }))
+    processes: templates, kinds: Object.entries(kinds).map(([kind, schema]) => ({ kind, schema })),
+    ...manifestConsumers(consumers, rest)
   })
   if ('code' in manifest) throw new HivemindError(manifest)
   type Config = z.output<Schema>
   type Given = Context<Config, NoInfer<View>>
   const checks = checksOf({ checkConfig, checkResource, initialConfig, losses })
   return {
-    mark: MARK, manifest, samples, systemPackages, configSchema: schema, problems, metrics, ports,
+    mark: MARK, manifest, samples, systemPackages, configSchema: schema, problems, metrics, ports, consumers,
     commands: readCommands(commands, asks as Role['asks']),
     ...broadcastsOf(broadcasts, receives, { ...asks as Role['asks'], ...lossesAsk(checks, schema) }),
     readConfig (raw) {

@@ -73,6 +73,13 @@ export const manifest = z.strictObject({
     repeatable: z.boolean(),
     needs: z.enum(['operator', 'admin']).optional()
   })).max(LIMITS.roleWordsMax).default([]),
+  /** Its consumers; set by `defineRole`, and absent for none. */
+  consumes: z.array(z.strictObject({
+    name: named(NAMES.role),
+    events: z.array(named(NAMES.event)).min(1).max(LIMITS.roleWordsMax),
+    from: z.enum(['now', 'oldest']),
+    resumes: z.boolean()
+  })).min(1).max(LIMITS.roleConsumersMax).optional(),
   /** Templates of its processes; set by `defineRole`. */
   processes: z.array(template).max(LIMITS.templatesMax).default([]),
   /** Kinds of resources that it defines; set by `defineRole`. The log checks the keywords of their schemas. */

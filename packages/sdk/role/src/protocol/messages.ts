@@ -13,6 +13,7 @@ import { nodeNeeds } from '../manifest/node-needs.ts'
 import { PERMISSIONS } from '../manifest/permissions.ts'
 import { processLimits } from '../manifest/process-limits.ts'
 import { resource } from '../state/resource-schema.ts'
+import { consumerCall, consumerOutcome } from './consumers.ts'
 import { activity } from './progress.ts'
 
 /** Versions of this protocol that this release speaks. */
@@ -156,6 +157,8 @@ export const fromAgent = z.discriminatedUnion('type', [
   z.object({ type: z.literal('clock'), offsetMs: z.number() }),
   /** Run an action, and answer `acted`. Only sent while the role works, for actions of its manifest. */
   origin.extend({ type: z.literal('act'), id: index, task: id, attempt: index.min(1), action: id, input: config }),
+  /** Call a consumer, and answer `consumed`. */
+  z.object({ type: z.literal('consume'), call: consumerCall }),
   /** Cancel an action. Its `acted` still follows. */
   z.object({ type: z.literal('cease'), id: index }),
   /** Reconcile the present view again, since a secret has changed. */
@@ -207,6 +210,9 @@ export const fromRole = z.discriminatedUnion('type', [
     fields: z.record(z.string(), z.unknown())
   }),
   z.object({ type: z.literal('revoked') }),
+  z.object({ type: z.literal('consumed'), consumer: id, outcome: consumerOutcome }),
+  /** A long call of a consumer has got further. */
+  z.object({ type: z.literal('consuming'), consumer: id }),
   /** A request to the agent, which answers with `reply`; the agent's `role-requests.ts` lists them by name. */
   origin.extend({
     type: z.literal('request'), id: index, fence: index.min(1), name: z.string().max(64), input: z.unknown()

@@ -31,7 +31,7 @@ export interface Call {
   readonly again: (atMs: number) => void
   /** The cause of its writes, unless they name another one. */
   readonly cause?: string
-  /** Takes signs of progress, which only `reconcile` owes. */
+  /** Takes signs of progress, which only `reconcile` and consumers owe. */
   readonly progress?: () => void
 }
 

@@ -14,6 +14,7 @@ import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
 import {
   type CheckedProblem, type ProblemReport, readProblems, reportProblems, sdkProblem
 } from '../monitoring/problems.ts'
+import type { ConsumerCall, ConsumerOutcome } from '../protocol/consumers.ts'
 import type { SleepConsent } from '../protocol/messages.ts'
 import type { Activity, ViewProgress } from '../protocol/progress.ts'
 import { locatedMessage, sourceLocation } from '../source-location.ts'
@@ -22,6 +23,7 @@ import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-t
 import { type ActionRequest, type ActionResult, interrupted, runAction } from './actions.ts'
 import { ActivityCounter } from './activity.ts'
 import { askError, callerOf, checkAsk } from './ask-checks.ts'
+import { runConsumer } from './consumers.ts'
 import { type Call, makeContext } from './context-factory.ts'
 import { type AskCaller, attributingHost, auditAsk, hostForAsk, type RunnerHost, type RunnerInput } from './host.ts'
 import { Alarm, Timetable } from './timetable.ts'
@@ -75,7 +77,8 @@ export class Runner {
   #lacksView = false
   #startingUntil = 0
   readonly #timetable: Timetable
-  readonly #actions = new Set<Promise<ActionResult>>()
+  /** The actions and the calls of consumers that have not ended. */
+  readonly #running = new Set<Promise<unknown>>()
   #abortController = new AbortController()
   #tries = 0
   #timer: NodeJS.Timeout | null = null
@@ -171,7 +174,7 @@ export class Runner {
     this.#abort()
     this.#input = null
     this.#view = null
-    await Promise.all([...this.#actions, this.#timetable.ended])
+    await Promise.all([...this.#running, this.#timetable.ended])
     while (this.#reconciling !== null) await this.#reconciling
     if (reason !== null) await this.#release(reason, isNodeRemoved)
   }
@@ -252,8 +255,23 @@ export class Runner {
     const signal = AbortSignal.any([this.#abortController.signal, cancel])
     const context = this.#context(input, signal, { cause: `task ${act.task}`, host: attributingHost(this.#host, act) })
     const acting = runAction(this.#role, act, Object.assign(context, { task: act.task, attempt: act.attempt }))
-    this.#actions.add(acting)
-    return await acting.finally(() => this.#actions.delete(acting))
+    return await this.#track(acting)
+  }
+
+  /**
+   * Call a consumer, in parallel with everything else. Never rejects.
+   *
+   * @param progress - takes the signs of progress of a long call
+   */
+  async consume (call: ConsumerCall, progress: () => void = () => {}): Promise<ConsumerOutcome> {
+    if (this.#input === null) return { type: 'interrupted' }
+    const context = Object.assign(this.#context(this.#input, this.signal, { progress }), { lineage: call.lineage })
+    return await this.#track(runConsumer(this.#role.consumers?.[call.consumer], call, context))
+  }
+
+  async #track<Result> (work: Promise<Result>): Promise<Result> {
+    this.#running.add(work)
+    return await work.finally(() => this.#running.delete(work))
   }
 
   /** Revoke the role and stop all timers. */

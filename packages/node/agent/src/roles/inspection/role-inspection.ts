@@ -125,7 +125,7 @@ export class RoleInspection {
 /** What is empty is left out, since members of an earlier release need the form without it. */
 export function descriptionOf ({ manifest, config }: Hello): RoleDescription {
   const { name, version, holders, performs, requires, bootstrapRequires, degraded, watches, proposes } = manifest
-  const { publishes, feedKiB, observes, processes, kinds } = manifest
+  const { publishes, feedKiB, observes, processes, kinds, consumes } = manifest
   const { feeds, ...watched } = watches
   const actions = manifest.actions.map(({ needs, ...action }) => needs === 'admin' ? { ...action, needs } : action)
   const protects = protectionsToLog(manifest.protects)
@@ -136,7 +136,8 @@ export function descriptionOf ({ manifest, config }: Hello): RoleDescription {
     ...observes.length === 0 ? {} : { observes },
     config, ...(actions.length === 0 ? {} : { actions }),
     ...(processes.length === 0 ? {} : { processes }),
-    ...(kinds.length === 0 ? {} : { kinds }), ...protects === undefined ? {} : { protects }
+    ...(kinds.length === 0 ? {} : { kinds }), ...protects === undefined ? {} : { protects },
+    ...consumes === undefined ? {} : { consumes }
   }
 }
 

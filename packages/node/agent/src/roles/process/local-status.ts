@@ -2,6 +2,33 @@
 import type { Index } from '@hivemind/base'
 import type { FromRole } from '@hivemind/role/protocol'
 
+/** A consumer of a role on this node. */
+export interface ConsumerStatus {
+  readonly name: string
+  /**
+   * - `starting`: the role does not work yet, or has not told its position.
+   * - `failing`: `resume`, `apply` or the reading of the log fails, and is retried.
+   * - `stalled`: a call of the role makes no progress.
+   * - `unconfirmed`: it waits for an admin after a restore or a recovery.
+   * - `invalid`, `compacted`, `lost`: it has stopped, because a payload fails its schema, because the log no longer has
+   *   the next entry, or because its position is not in this history.
+   */
+  readonly state: 'starting' | 'running' | 'failing' | 'stalled' | 'unconfirmed' | 'invalid' | 'compacted' | 'lost'
+  /** The position of the last event that it has applied; null before the first. */
+  readonly position: string | null
+  /** The last entry that it has applied or passed, and the entries of any type after it; null while unknown. */
+  readonly index: number | null
+  readonly lag: number | null
+  /** The entry that holds it up; null if there is none, or if it is unknown. */
+  readonly entry: number | null
+  /** What holds it up; empty if nothing does. */
+  readonly error: string
+  /** The entry after which `role seek --to next` goes on; null if there is nothing to skip. */
+  readonly skipTo: number | null
+  /** The last move that it has tried to follow, and the entry after which it went on; null if it could not. */
+  readonly move: { readonly index: number, readonly after: number | null }
+}
+
 export interface LocalRoleStatus {
   readonly state: 'starting' | 'working' | 'ready' | 'failing' | 'waiting' | 'suspended' | 'stopping' | 'refused'
   readonly pid: number | null
@@ -28,6 +55,8 @@ export interface LocalRoleStatus {
   readonly missingPackages?: readonly string[]
   /** Secrets that it asked for and did not get. It may work without them. */
   readonly missingSecrets?: readonly string[]
+  /** Absent for a role without consumers. */
+  readonly consumers?: readonly ConsumerStatus[]
   /** Its last lines of output. */
   readonly words: readonly string[]
 }

@@ -391,6 +391,8 @@ export class RoleSupervisor {
       case 'revoked':
         if (this.#phase === 'revoking') [this.#phase, this.releasedFor] = ['idle', this.#process?.revokedFor ?? null]
         return this.#reconcile()
+      case 'consumed':
+      case 'consuming':
       case 'pong': return
       default: {
         const process = this.#process

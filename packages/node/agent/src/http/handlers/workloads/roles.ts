@@ -199,7 +199,8 @@ function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role, cutOff: readonly N
   const control = node.control()
   const {
     id: name, members, update, previous, changedAt, grantedIndex: _granted, watches: _watches, publishes: _publishes,
-    feedKiB: _sizes, observes = [], proposes: _proposes, protects: _protects, processes = [], kinds = [], ...rest
+    feedKiB: _sizes, observes = [], proposes: _proposes, protects: _protects, consumes: _consumes, processes = [],
+    kinds = [], ...rest
   } = role
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
   const holders = role.holders > 0

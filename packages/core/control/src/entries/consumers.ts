@@ -1,0 +1,41 @@
+/** Log entries about the durable consumers of roles, and what a manifest says about them. Since 0.1.6. Pure. */
+import type { Index, NodeId } from '@hivemind/base'
+
+export interface ConsumerSpec {
+  readonly name: string
+  /** The types of the events that it gets. */
+  readonly events: readonly string[]
+  /** Where it starts when it first appears. */
+  readonly from: 'now' | 'oldest'
+  /** Whether the role keeps the position in a store of its own. */
+  readonly resumes: boolean
+}
+
+/** How far a consumer has come. No event between `applied` and `scanned` is left to deliver. */
+export interface Checkpoint {
+  /** The position of the last event that was applied; null before the first. */
+  readonly applied: string | null
+  /** The last entry that was scanned or skipped; null if that is unknown. */
+  readonly scanned: Index | null
+  /** The last move that the consumer has followed, or the entry that started it. */
+  readonly movedIndex: Index
+}
+
+export interface ConsumerBodies {
+  /** The only holder of a role records the progress of a consumer, with its fencing token. */
+  'consumer-checkpointed': Checkpoint & {
+    readonly role: string
+    readonly consumer: string
+    readonly member: NodeId
+    readonly fence: Index
+  }
+  /** An admin moves a consumer. That also lets it go on after a restore or a recovery. */
+  'consumer-moved': {
+    readonly role: string
+    readonly consumer: string
+    /** One node of a role for every node; empty for all holders. */
+    readonly member: NodeId | ''
+    /** The entry after which it goes on; null for the position in its store. */
+    readonly target: Index | null
+  }
+}
