@@ -4,10 +4,11 @@
  * A capability appears in the view once a role that performs it is enabled and `hivemind upgrade finish` has run. Until
  * then, nodes of release 0.1.2 may read the log, so nothing is written that they would misread.
  */
+
 import {
-  APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT,
-  REPLICAS_FEATURE, ROUTE_ACCESS,
-  RUNTIME_OPTIONS, readFacts, type ServiceSpec, SHARED_DISKS, STORED_VARIABLES, withoutAppArmor
+  APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, type Plan, PROTECTED_VOLUMES,
+  RELEASE_SNAPSHOT_SUPPORT, REPLICAS_FEATURE, ROUTE_ACCESS, RUNTIME_OPTIONS, readFacts,type ServiceSpec, SHARED_DISKS,
+  STORED_VARIABLES, withoutAppArmor
 } from '@hivemind/contracts'
 import type { NamedSpec } from './state/applications.ts'
 import type { View } from './view.ts'
@@ -128,3 +129,6 @@ export const routeKeysProblem = ({ routes }: ServiceSpec, view: View): string | 
 export const stopRefusals = (view: View): string[] => supportsRouteAccess(view)
   ? []
   : ['release 0.1.4 cannot keep a service stopped; upgrade all nodes, and run: hivemind upgrade finish']
+
+/** In release 0.1.5, `app start` and `app restore --as` answer with this field even if it is empty. */
+export const withWarningsField = <Answer extends Plan>(plan: Answer): Answer => ({ warnings: [], ...plan })

@@ -157,6 +157,18 @@ export const exposuresOf = (services: ReadonlyArray<{ name: string, spec: Servic
     ...ports.map(port => ({ service, at: portHostOf(port), port: port.target, to: filedAudience(port) }))
   ])
 
+/** What is said before an order is written, the heaviest first. A plain `warning` takes nothing away. */
+export const WARNING_KINDS = ['deletes', 'opens', 'unprotects', 'interrupts', 'warning'] as const
+export type WarningKind = typeof WARNING_KINDS[number]
+
+/** One thing that a check has found out about an order. */
+export interface Consequence {
+  readonly kind: 'refusal' | 'needs-admin' | WarningKind | 'note'
+  /** The field of the plan that lists this text, and whose grammar it follows. */
+  readonly field: 'refusals' | 'needsAdmin' | 'losses' | 'announcements' | 'warnings' | 'notes'
+  readonly text: string
+}
+
 /** The answer to `app-apply`, and to the other orders. */
 export interface Plan {
   readonly app: string

@@ -3,39 +3,29 @@
 import type { applyRequest, Plan, ServiceChange } from '@hivemind/contracts'
 import { notFound } from '@hivemind/role'
 import type * as z from 'zod'
+import type { ReleaseRequest } from '../checks/change.ts'
 import { clockLagMs } from '../clock-lag.ts'
 import type { App, Release } from '../kinds.ts'
-import { listed, someOf } from '../lists.ts'
-import { hashesOf, imageRefusals, scaleRefusals } from '../releases/checks.ts'
-import { clashesOf } from '../releases/clashes.ts'
-import { stopInterruptions, switchInterruptions } from '../releases/consequences/interruptions.ts'
-import { lostFiles } from '../releases/consequences/lost-files.ts'
-import { scaleTunnelRefusals } from '../releases/consequences/missing-tunnels.ts'
+import { hashesOf } from '../releases/checks.ts'
 import { rolloutEndedBy } from '../releases/consequences/untested.ts'
 import type { WantedService } from '../releases/draft.ts'
-import { dataFindings } from '../releases/lost-data.ts'
-import { scaleNotes } from '../releases/notes.ts'
 import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from '../releases/protection.ts'
-import { scopedScaleRefusals } from '../releases/scope/admission.ts'
-import { SharedNetworks } from '../releases/shared-networks.ts'
-import { scaleDiskRefusals } from '../releases/space/fit.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import {
-  type Application, findApplication, findService, type ServiceVersion, scaleMaxOf, servicesOf
+  type Application, findApplication, findService, ownValue, type ServiceVersion, servicesOf
 } from '../state/applications.ts'
 import {
-  currentRelease, hasFailed, isUnderway, originalRelease, releaseState, rollbackTarget
+  currentRelease, hasFailed, isUnderway, originalRelease, presentServices, releaseState, rollbackTarget,
+  type ScaledService
 } from '../state/history.ts'
 import { inventoryOf } from '../state/inventory.ts'
-import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { Snapshot } from '../state/snapshot.ts'
-import {
-  copiesInTheWay, describeCopy, incompleteCopies, isStopped, isWhollyStopped, stoppedMessage
-} from '../state/stops.ts'
-import { namesIn, setsOf } from '../state/variable-sets.ts'
+import { isStopped, isWhollyStopped, stoppedMessage } from '../state/stops.ts'
 import { readTemplates } from '../variables/storage.ts'
-import { announced, orderRelease, presentServices, type ReleaseRequest, withReplicas } from './new-release.ts'
-import { changeApp, commitOrder, type OrderContext, planWithoutRelease } from './order.ts'
+import { orderRelease } from './new-release.ts'
+import {
+  baseChange, changeApp, commitOrder, keepAction, type OrderContext, removeAction, withNextVersion
+} from './order.ts'
 import { previewAfter } from './previews.ts'
 import { readPrivateParts } from './private-parts.ts'
 
@@ -57,12 +47,12 @@ export async function apply (
     ...terms, app, origin: 'apply', at: now, services: wanted, schedules, preview, variables,
     ...terms.project && { places: terms.project.places }
   }
-  const plan = await orderRelease(release, inventory, context)
+  const plan = await orderRelease(release, context)
   if (plan.changed || preview === undefined || application === undefined) return plan
   // An unchanged file extends a preview too. That needs the rights of an order, but leaves the version as it is.
-  const { refusals } = await commitOrder({ ...plan, changed: true }, context, async () =>
+  const { refusals } = await commitOrder(baseChange('apply', app, context, now), async () =>
     await changeApp(application, app => ({ ...app, preview }), context, { reason: 'the preview is extended' }))
-  return { ...plan, refusals }
+  return { ...plan, refusals: [...new Set([...refusals, ...plan.refusals])] }
 }
 
 export async function rollBack (
@@ -86,7 +76,7 @@ export async function rollBack (
   if (hasNotServed && services.some(({ spec }) => spec.job && !spec.schedule))
     throw new Error(`release ${release.number} has never served, and a rollback runs no jobs: apply its file again`)
   const request: ReleaseRequest = { ...repeating(release, services, application), origin: 'rollback', at: now }
-  return await orderRelease(await withTemplates(request, release, context), inventory, context)
+  return await orderRelease(await withTemplates(request, release, context), context)
 }
 
 export async function restart (
@@ -106,7 +96,7 @@ export async function restart (
     : all.flatMap(({ name }) => isStopped(application.app, name) ? [] : name))
   const services = all.map(one => ({ ...one, restarts: !one.spec.job && chosen.has(one.name) }))
   const request: ReleaseRequest = { ...repeating(release, services, application), origin: 'restart', at: now }
-  return await orderRelease(await withTemplates(request, release, context), inventory, context)
+  return await orderRelease(await withTemplates(request, release, context), context)
 }
 
 /** The request for a release that repeats an earlier one. */
@@ -153,105 +143,60 @@ export async function readServices (
   })
 }
 
-const ordered = (app: App): App => ({ ...app, version: app.version + 1 })
-
 export async function scale (
   { name, replicas: counts }: { readonly name: string, readonly replicas: Readonly<Record<string, number>> },
   context: OrderContext, now: number
 ): Promise<Plan> {
-  const inventory = inventoryOf(context.view)
+  const base = baseChange('scale', name, context, now)
+  const { before, inventory, snapshot } = base
   const application = findApplication(name, inventory.applications)
-  const present = servicesOf(application, currentRelease(application.app))
-  const wanted = new Map(Object.entries(counts))
-  const scaled = [...wanted.keys()].map(service => findService(service, present, name))
-  for (const service of scaled) expectRunning(service, application)
-  const services = present.map(({ name: service, replicas: before }): ServiceChange => {
-    const replicas = wanted.get(service) ?? before
-    return replicas === before
-      ? { service, action: 'keep', replicas, changes: [] }
-      : { service, action: 'scale', replicas, changes: [`replicas (${before} before)`] }
-  })
-  const plan = planWithoutRelease(application, inventory, services.some(({ action }) => action === 'scale'))
-  const scale = { ...application.app.scale, ...counts }
-  const growing = scaled.filter(one => (wanted.get(one.name) ?? 0) > one.replicas)
-  const grown = growing.map(one => withReplicas(one, wanted.get(one.name) ?? 0))
-  const snapshot = new Snapshot(context.view)
-  const refusals = [
-    ...plan.refusals, ...scaleRefusals(services, scale), ...imageRefusals(name, growing, inventory, false),
-    ...scopedScaleRefusals(context.caller.scope, name, scale, context.view),
-    ...growing.flatMap(one => sharingRefusal(one, wanted.get(one.name) ?? 0, application)),
-    ...clashesOf(context.view, name, grown, application.app.ceded),
-    ...dataFindings(name, grown, snapshot, now).refusals,
-    ...copiesInTheWay(growing.filter(one => one.replicas === 0), snapshot.runsOf(name))
-      .map(run => `${describeCopy(run)}, and this would start a service on its volume`),
-    ...scaleTunnelRefusals(name, present, wanted, snapshot),
-    ...scaleDiskRefusals(application, present, wanted, snapshot)
-  ]
-  const { serving } = application.app
-  const after = present.map(one => ({ ...one, replicas: wanted.get(one.name) ?? one.replicas }))
-  const ended = rolloutEndedBy(wanted, application, snapshot, now)
-  const taken = announced(lostFiles(services, application, inventory, snapshot), [
-    ...ended ? [
-      `ends the rollout of release ${ended.release} of ${name}, so that release ${serving} serves again`,
-      ...switchInterruptions({ ...application, app: { ...application.app, scale } }, ended.release, serving, snapshot)
-    ] : [],
-    ...stopInterruptions(name, present, after)
-  ])
-  // The release may have passed or failed since this order read the log.
-  const revise = (app: App): App => ({ ...ordered(app), scale, ...ended && isUnderway(app) && { rollout: ended } })
-  return await commitOrder(
-    { ...plan, ...taken, ...ended && { release: serving }, services, refusals, notes: scaleNotes(present, wanted) },
-    context, async () => await changeApp(application, revise, context))
+  for (const service of Object.keys(counts)) expectRunning(findService(service, before.services, name), application)
+
+  const countOf = (service: ScaledService): number => ownValue(counts, service.name) ?? service.replicas
+  const services = before.services.map(one => ({ ...one, replicas: countOf(one) }))
+  const after = { ...before, services, scale: { ...before.scale, ...counts } }
+  const actions = before.services.map(one => scaleAction(one, countOf(one)))
+  const changed = actions.some(({ action }) => action === 'scale')
+  const endedRollout = rolloutEndedBy(new Map(Object.entries(counts)), application, snapshot, now)
+
+  function revise (app: App): App {
+    const scaled = { ...withNextVersion(app), scale: after.scale }
+    // The release may have passed or failed since this order read the log.
+    return endedRollout !== undefined && isUnderway(app) ? { ...scaled, rollout: endedRollout } : scaled
+  }
+  const change = { ...base, after, actions, changed, endedRollout }
+  return await commitOrder(change, async () => await changeApp(application, revise, context))
 }
 
-function sharingRefusal ({ name, spec }: ServiceVersion, replicas: number, { app, releases }: Application): string[] {
-  if (replicas > 1 && spec.runtime?.global)
-    return [`${name} is global: 1 runs a replica on each eligible node, and 0 stops them all`]
-  if (replicas > 1 && spec.runtime?.networkOf !== undefined)
-    return [`${name} shares a network namespace with another service, so it has one replica`]
-  return replicas > scaleMaxOf({ spec, replicas: releases.get(currentRelease(app))?.services[name]?.replicas ?? 0 })
-    ? [`the replicas of ${name} would write to the same volume; if they may, give it more than one in the file`]
-    : []
+function scaleAction (service: ScaledService, replicas: number): ServiceChange {
+  if (replicas === service.replicas) return keepAction(service)
+  return { service: service.name, action: 'scale', replicas, changes: [`replicas (${service.replicas} before)`] }
 }
 
-export async function promote ({ name }: { readonly name: string }, context: OrderContext): Promise<Plan> {
-  const inventory = inventoryOf(context.view)
-  const application = findApplication(name, inventory.applications)
+export async function promote ({ name }: { readonly name: string }, context: OrderContext, now: number): Promise<Plan> {
+  const base = baseChange('promote', name, context, now)
+  const application = findApplication(name, base.inventory.applications)
   const { app } = application
   if (hasFailed(app)) throw new Error(`release ${app.wanted} has failed: hivemind app history ${name}`)
   if (currentRelease(app) !== app.wanted)
     throw new Error(`release ${app.wanted} is a shadow, and no canary; to roll it out, run hivemind apply without --shadow`)
   const hasCanary = isUnderway(app) && app.canaryPercent !== undefined
-  const lines = hasCanary ? switchInterruptions(application, app.serving, app.wanted, new Snapshot(context.view)) : []
-  const plan = { ...planWithoutRelease(application, inventory, hasCanary), ...announced([], lines) }
-  return await commitOrder(plan, context,
-    async () => await changeApp(application, ({ canaryPercent: _ended, ...app }) => ordered(app), context, {
-      reason: 'its canary is promoted'
-    }))
+  const revise = ({ canaryPercent: _ended, ...others }: App): App => withNextVersion(others)
+  return await commitOrder({ ...base, changed: hasCanary }, async () =>
+    await changeApp(application, revise, context, { reason: 'its canary is promoted' }))
 }
 
-export async function removeApplication ({ name }: { readonly name: string }, context: OrderContext): Promise<Plan> {
-  const inventory = inventoryOf(context.view)
-  const application = findApplication(name, inventory.applications)
-  const plan = planWithoutRelease(application, inventory, application.app.removing !== true)
-  const snapshot = new Snapshot(context.view)
-  const { deleted, kept: volumes } = volumesAtRemoval(name, snapshot)
-  const refusals = new SharedNetworks(name, snapshot, context.caller.scope).refusals([], inventory.running)
-  const kept = `these volumes keep their data, and the next apply of ${name} uses them again: ${someOf(volumes)}`
-  const variables = namesIn(setsOf(name, application.app, context.view.resources).current)
-  const fate = application.app.preview === undefined ? `stay until hivemind app env unset ${name} NAME` : 'end with it'
-  const services =
-    plan.services.map(({ service }): ServiceChange => ({ service, action: 'remove', replicas: 0, changes: [] }))
-  const losses =
-    [...listed(`the volumes of the preview ${name}`, deleted), ...lostFiles(services, application, inventory, snapshot)]
-  const forgotten = incompleteCopies(volumes.length === 0 ? [] : snapshot.runsOf(name))
-    .map(run => `forgets that ${describeCopy(run)}, so the next apply starts on incomplete data`)
-  return await commitOrder({
-    ...plan, exposed: [], refusals, services, ...announced(losses, forgotten),
-    notes: [
-      ...listed('it is a preview, so these volumes are deleted with it', deleted),
-      ...volumes.length === 0 ? [] : [kept, 'to delete one: hivemind volume remove NAME'],
-      ...listed(`these stored variables ${fate}`, variables)
-    ]
-  }, context, async () => await changeApp(application, app => ({ ...ordered(app), removing: true }), context))
+export async function removeApplication (
+  { name }: { readonly name: string }, context: OrderContext, now: number
+): Promise<Plan> {
+  const base = baseChange('remove', name, context, now)
+  const application = findApplication(name, base.inventory.applications)
+  const change = {
+    ...base,
+    after: { ...base.before, services: [] },
+    actions: base.before.services.map(removeAction),
+    changed: application.app.removing !== true
+  }
+  return await commitOrder(change, async () =>
+    await changeApp(application, app => ({ ...withNextVersion(app), removing: true }), context))
 }

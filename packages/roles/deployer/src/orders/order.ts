@@ -1,55 +1,59 @@
 /**
- * What all orders have in common. An *order* is a person's request to change an application. It works out a `Plan`,
- * which a dry run only returns, and then writes what is wanted to the log. `../rollout/` does the rest.
+ * What all orders have in common. An *order* is a person's request to change an application. It builds a `Change`, and
+ * says how to write that to the log. `commitOrder` checks it first, and `../rollout/` carries it out.
  */
-import { type Plan, ROUTE } from '@hivemind/contracts'
+
+import type { Plan, ServiceChange } from '@hivemind/contracts'
 import type { AskContext, RoleState, WriteOptions } from '@hivemind/role'
+import { type Change, type Origin, wantedOf } from '../checks/change.ts'
+import { judge, textsIn } from '../checks/check.ts'
+import { CHECKS } from '../checks/index.ts'
+import { conflictMessage } from '../checks/timing.ts'
 import { APP, type App } from '../kinds.ts'
-import { someOf } from '../lists.ts'
-import { presentExposures, withoutRoutes } from '../releases/consequences/access.ts'
-import { type Application, servicesOf } from '../state/applications.ts'
+import type { Application, NamedSpec } from '../state/applications.ts'
 import { scopeTags } from '../state/disk-groups.ts'
-import { currentRelease } from '../state/history.ts'
-import type { Inventory } from '../state/inventory.ts'
-import { adminReasons } from '../state/rights.ts'
+import type { ScaledService } from '../state/history.ts'
+import { inventoryOf } from '../state/inventory.ts'
+import { Snapshot } from '../state/snapshot.ts'
+import { planOf } from './plan.ts'
 
 export type OrderContext = AskContext<unknown, RoleState>
 
-export const REFUSALS_MAX = 50
+const REFUSALS_IN_ERROR = 3
 
-/** Write an order unless something refuses it. A dry run lists the refusals in its plan; a real order throws them. */
-export async function commitOrder (plan: Plan, context: OrderContext, write: () => Promise<void>): Promise<Plan> {
-  const { app, changed, needsAdmin } = plan
-  const isForbidden = changed && needsAdmin.length > 0 && !context.caller.isAdmin
-  const refusals = [...isForbidden ? [`only an admin may change ${app}: ${someOf(needsAdmin)}`] : [], ...plan.refusals]
-  if (context.dryRun) return { ...plan, refusals: refusals.slice(0, REFUSALS_MAX) }
-  if (refusals.length > 0)
-    throw new Error(
-      `${refusals.slice(0, 3).join('; ')}${refusals.length > 3 ? `; and ${refusals.length - 3} more` : ''}`
-    )
-  if (!changed) return plan
-  await write()
-  return { ...plan, version: plan.version + 1 }
-}
-
-/** The plan of an order that makes no release. */
-export function planWithoutRelease (application: Application, inventory: Inventory, changed: boolean): Plan {
-  const { row: { name }, app } = application
-  const services = servicesOf(application, currentRelease(app))
+/** A change that leaves all services as they are. Each order begins with it, and overrides what it changes. */
+export function baseChange (origin: Origin, app: string, { view, caller, dryRun }: OrderContext, now: number): Change {
+  const inventory = inventoryOf(view)
+  const application = inventory.applications.get(app)
+  const before = wantedOf(application)
   return {
-    app: name, version: app.version, release: currentRelease(app), changed, notes: [],
-    exposed: presentExposures(withoutRoutes(services, app.ceded), inventory.rows(ROUTE.name)),
-    services: services.map(({ name: service, replicas }) => ({ service, action: 'keep', replicas, changes: [] })),
-    needsAdmin: adminReasons(application, inventory.running), refusals: stateRefusals(name, inventory)
+    origin, app, application, before, after: before, actions: before.services.map(keepAction), changed: true,
+    caller, isDryRun: dryRun, isForced: false, snapshot: new Snapshot(view), inventory, now
   }
 }
 
-/** Why an application accepts no order at all. */
-export function stateRefusals (name: string, { applications, rows }: Inventory): string[] {
-  const { app } = applications.get(name) ?? {}
-  if (app?.removing === true) return [`${name} is being removed: wait until it has left hivemind app list`]
-  const isUnreadable = app === undefined && rows(APP.name).some(row => row.name === name)
-  return isUnreadable ? [`the resource ${APP.name}/${name} cannot be read: an admin must correct it`] : []
+export const keepAction = ({ name, replicas }: ScaledService): ServiceChange =>
+  ({ service: name, action: 'keep', replicas, changes: [] })
+
+export const removeAction = ({ name }: NamedSpec): ServiceChange =>
+  ({ service: name, action: 'remove', replicas: 0, changes: [] })
+
+/** Run all checks. A dry run lists the refusals in its plan; a real order throws them. */
+export function checkOrder (change: Change): Plan {
+  const judgement = judge(change, CHECKS)
+  if (change.isDryRun || !judgement.isRefused) return planOf(change, judgement)
+  const refusals = textsIn('refusals', judgement.consequences)
+  const shown = refusals.slice(0, REFUSALS_IN_ERROR)
+  if (refusals.length > shown.length) shown.push(`and ${refusals.length - shown.length} more`)
+  throw new Error(shown.join('; '))
+}
+
+/** Write a change, unless a check refuses it. */
+export async function commitOrder (change: Change, write: () => Promise<unknown>): Promise<Plan> {
+  const plan = checkOrder(change)
+  if (change.isDryRun || !change.changed) return plan
+  await write()
+  return { ...plan, version: plan.version + 1 }
 }
 
 /**
@@ -67,5 +71,4 @@ export async function changeApp (
   }, grounds)
 }
 
-export const conflictMessage = (name: string): string =>
-  `somebody else has changed ${name} since this was planned: see hivemind app history ${name}, and try again`
+export const withNextVersion = (app: App): App => ({ ...app, version: app.version + 1 })

@@ -1,15 +1,12 @@
 /** Previews: applications that were created with `--expires`, and remove themselves when that time is over. */
+
 import type { Context, RoleState } from '@hivemind/role'
 import { supportsRuntimeOptions } from '../compat.ts'
 import type { App } from '../kinds.ts'
-import { listed } from '../lists.ts'
 import { type Application, readApplications } from '../state/applications.ts'
-import { volumesAtRemoval } from '../state/preview-volumes.ts'
-import { Snapshot } from '../state/snapshot.ts'
-import { namesIn, setsOf } from '../state/variable-sets.ts'
 import { changeApp } from './order.ts'
 
-export type Preview = NonNullable<App['preview']>
+type Preview = NonNullable<App['preview']>
 
 /**
  * The lifetime of an application after an `apply`, which starts it again. Pure.
@@ -31,14 +28,6 @@ export function previewAfter (
     throw new Error('--expires needs the role hypervisor; after an upgrade, run: hivemind upgrade finish')
   return { seconds: lifetime, expiresAt: now + 1_000 * lifetime }
 }
-
-export const previewNotes = (app: string, { expiresAt }: Preview, view: RoleState): string[] => [
-  `${app} is a preview, without backups or standbys. Unless it is applied again, it is removed at ` +
-  `${new Date(expiresAt).toISOString()}, and the volumes that it has created are deleted`,
-  ...listed('these volumes will stay, because they are older or others use them',
-    volumesAtRemoval(app, new Snapshot(view)).kept),
-  ...listed('these stored variables will end with it', namesIn(setsOf(app, undefined, view.resources).current))
-]
 
 type Rows = Pick<RoleState, 'resources'>
 

@@ -2,27 +2,27 @@
 
 import { randomBytes } from 'node:crypto'
 import {
-  adviceText, cancelledReplacement, checkRestore, GUEST_KINDS, hasOtherSource, newerDataWarnings, type Plan, partIn,
-  type RestorePlan, recoveryAdvice, replacementRows, type ServiceChange, type ServiceSpec
+  cancelledReplacement, checkRestore, GUEST_KINDS, type Plan, partIn, type RestorePlan,replacementRows,
+  type ServiceChange, type ServiceSpec
 } from '@hivemind/contracts'
 import { notFound, requireApp } from '@hivemind/role'
+import type { ProposedRestore } from '../checks/change.ts'
+import { withWarningsField } from '../compat.ts'
 import { APP } from '../kinds.ts'
-import { listed, someOf } from '../lists.ts'
 import { nextNumber } from '../releases/checks.ts'
-import { removalObstacles } from '../releases/lost-data.ts'
+import { findCopy, isCopyOf } from '../restores/copies.ts'
+import {
+  AppVolumes, backupAdminReasons, type Request, recordedVolumes, type Selection, usersOf
+} from '../restores/volumes.ts'
 import { cloneSpec } from '../rollout/shadows/clone.ts'
 import { type Application, findApplication, ownValue, type ServiceVersion, servicesOf } from '../state/applications.ts'
-import { isUnderway } from '../state/history.ts'
 import { type Inventory, inventoryOf } from '../state/inventory.ts'
 import { volumeName } from '../state/names.ts'
 import { adminReasons } from '../state/rights.ts'
 import { Snapshot } from '../state/snapshot.ts'
-import { awaitsFirstStart } from '../state/stops.ts'
 import { readServices } from './applications.ts'
 import { orderRelease } from './new-release.ts'
-import { commitOrder, type OrderContext, planWithoutRelease, REFUSALS_MAX } from './order.ts'
-import { findCopy, isCopyOf, withRefreshChecks } from './restore-refresh.ts'
-import { AppVolumes, ownVolumes, type Request, recordedVolumes, type Selection } from './restore-volumes.ts'
+import { baseChange, commitOrder, type OrderContext } from './order.ts'
 
 interface Order {
   readonly request: Request
@@ -49,7 +49,9 @@ export async function restore (request: Request, context: OrderContext, now: num
   const application = replace ? findCopy(name, request.name, inventory) : findRestorable(name, inventory, snapshot)
   const order = { request, name, application, inventory, snapshot, context, now, set: randomBytes(6).toString('hex') }
   if (request.cancel) return await cancel(order)
-  return as === undefined || replace ? await restoreInPlace(order) : await restoreCopy(as, order)
+  if (as === undefined) return await restoreInPlace(order)
+  const plan = replace ? await restoreInPlace(order) : await restoreCopy(as, order)
+  return withWarningsField(plan)
 }
 
 function checkCopyOptions ({ as, replace, temporary, undo, cancel }: Request): void {
@@ -78,22 +80,6 @@ export function restoreSource (request: Request, { view }: OrderContext, now: nu
   return describeRestore(new AppVolumes(request.name, services, snapshot).fromBackup(request, now), '')
 }
 
-function basePlan ({ name, application, inventory }: Order): Plan {
-  if (application !== undefined) return planWithoutRelease(application, inventory, true)
-  const needsAdmin = ['it was removed']
-  return {
-    app: name,
-    version: 0,
-    release: 0,
-    changed: true,
-    exposed: [],
-    notes: [],
-    services: [],
-    needsAdmin,
-    refusals: []
-  }
-}
-
 const answer = (
   plan: Plan,
   selection: Selection,
@@ -108,13 +94,6 @@ function describeRestore ({ backup, volumes }: Selection, id: string): RestorePl
   return { id, ...source, volumes: shown, stranded: [] }
 }
 
-function backupAdminReasons ({ volumes }: Selection): readonly string[] {
-  const subjects = volumes.flatMap(({ backup }) => backup?.isAdminOnly === true ? backup.subject : [])
-  return [...new Set(subjects.map(subject => subject.startsWith('app/')
-    ? 'it was admin-only at that backup'
-    : 'that backup was made while no release mounted the volume'))]
-}
-
 /** The volumes are written one after the other, because the head of a set must come first. */
 async function writeVolumes ({ volumes }: Selection, { context, set, now }: Order): Promise<void> {
   for (const body of replacementRows(volumes.map(({ draft }) => draft), set, now, context.view.resources))
@@ -122,125 +101,42 @@ async function writeVolumes ({ volumes }: Selection, { context, set, now }: Orde
 }
 
 async function cancel (order: Order): Promise<RestorePlan> {
-  const { name, snapshot, context } = order
+  const { name, application, snapshot, context, now } = order
   const { id, head } = snapshot.restoresOf(name).at(-1) ?? {}
   if (id === undefined || head === undefined) throw notFound(`no restore of ${name} is underway`)
-  const base = basePlan(order)
-  const plan = await commitOrder(base, context, async () => {
-    await context.resources.change(head.row, now => ({ definition: cancelledReplacement(now) }))
-  })
-  return answer({ ...plan, version: base.version }, { volumes: [] }, id)
+  const plan = await commitOrder(baseChange('cancel', name, context, now), async () =>
+    await context.resources.change(head.row, row => ({ definition: cancelledReplacement(row) })))
+  return answer({ ...plan, version: application?.app.version ?? 0 }, { volumes: [] }, id)
 }
 
-const usersOf = (volumes: readonly string[], services: readonly ServiceVersion[]): string[] =>
-  services.filter(one => ownVolumes(one).some(volume => volumes.includes(volume))).map(one => one.name)
-
-async function restoreInPlace (order: Order): Promise<RestorePlan> {
-  const { request, name, application, snapshot, context, set, now } = order
-  const { serving = 0 } = application?.app ?? {}
+function proposeRestore ({ request, name, application, snapshot, context, set, now }: Order): ProposedRestore {
   const services = restoredServices(application)
   const volumes = new AppVolumes(name, services, snapshot)
   const selection = request.undo
     ? volumes.fromKeptDisks(request, { set, isAdmin: context.caller.isAdmin })
     : volumes.fromBackup(request, now)
   const replaced = selection.volumes.map(({ shown }) => shown.name)
-  const { lost = [], left = [] } =
-    Object.groupBy(volumes.names.filter(one => !replaced.includes(one)), one => volumes.isLost(one) ? 'lost' : 'left')
-  const users = usersOf(replaced, services)
-  const needed = lost.filter(volume => usersOf([volume], services).some(user => users.includes(user)))
-  const restarted = services
-    .filter(one => serving > 0 && users.includes(one.name) && !one.spec.job)
-    .map(one => one.name)
-  const followers = services.filter(
-    one =>
-      !restarted.includes(one.name) &&
-      one.spec.dependsOn.some(({ service, restart }) => restart && restarted.includes(service))
-  )
-  const unmounted = replaced.filter(volume => usersOf([volume], services).length === 0)
-  const warnings = request.undo ? [] : warningsOf(order, selection, volumes)
-  const base = basePlan(order)
-  const own: Plan = {
-    ...base, ...warnings.length > 0 && { warnings },
-    services: base.services.map((one): ServiceChange =>
-      restarted.includes(one.service) ? { ...one, action: 'change', changes: ['data'] } : one),
-    needsAdmin: [
-      ...base.needsAdmin, ...backupAdminReasons(selection),
-      // Nothing tells any more with which rights their data was written.
-      ...listed('no release mounts these volumes', unmounted)
-    ],
-    refusals: [
-      ...base.refusals, ...removalObstacles(name, snapshot), ...rolloutRefusals(order, replaced, volumes),
-      ...intactDataRefusals(order, replaced, volumes),
-      ...needed.length === 0 ? [] : [partialRefusal(usersOf(needed, services), needed, volumes, now)]
-    ],
-    notes: [
-      ...listed('these volumes keep their present data', left),
-      ...listed('these volumes are lost and not restored, so their services stay down unless you add --empty', lost),
-      ...listed('these may keep an old address, so restart them afterwards', followers.map(one => one.name))
-    ]
-  }
-  const refresh = { source: request.name, services, selection, snapshot, scope: context.caller.scope, now }
-  const checked = request.replace ? withRefreshChecks(own, refresh) : own
-  const plan = await commitOrder(checked, context, async () => await writeVolumes(selection, order))
-  const isUnmounted = serving === 0 || users.length === 0
+  const others = volumes.names.filter(one => !replaced.includes(one))
+  const { lost = [], left = [] } = Object.groupBy(others, one => volumes.isLost(one) ? 'lost' : 'left')
+  const running = application?.app.serving === 0 ? [] : services.filter(({ spec }) => !spec.job)
+  return { request, services, volumes, selection, replaced, left, lost, restarted: usersOf(replaced, running) }
+}
+
+async function restoreInPlace (order: Order): Promise<RestorePlan> {
+  const { name, application, context, set, now } = order
+  const base = baseChange('restore', name, context, now)
+  const proposed = proposeRestore(order)
+  const { services, selection, replaced, lost, restarted } = proposed
+  const actions = base.actions.map((one): ServiceChange =>
+    restarted.includes(one.service) ? { ...one, action: 'change', changes: ['data'] } : one)
+  const change = { ...base, actions, restore: proposed }
+  const plan = await commitOrder(change, async () => await writeVolumes(selection, order))
+
+  // A restore writes only volumes, so the version of the application stays.
+  const { serving = 0, version = 0 } = application?.app ?? {}
+  const isUnmounted = serving === 0 || usersOf(replaced, services).length === 0
   const more = { stranded: usersOf(lost, services), ...isUnmounted && { isUnmounted } }
-  return answer({ ...plan, version: base.version }, selection, set, more)
-}
-
-/** Backups are found by name, so they may be those of an earlier application with other rights. */
-function accessWarnings ({ backup }: Selection, { name, application, inventory }: Order): string[] {
-  if (application === undefined || backup?.subject !== `app/${name}`) return []
-  const isClosed = adminReasons(application, inventory.running).length > 0
-  if (isClosed === backup.isAdminOnly) return []
-  return [isClosed
-    ? `${name} is admin-only, but operators could write the data of that backup`
-    : `that backup is admin-only, but ${name} is not, so operators will be able to read its data`]
-}
-
-/** Somebody who has lost one volume may not expect the others to go back in time with it. */
-function healthyWarnings ({ request, now }: Order, { volumes }: Selection, all: AppVolumes): string[] {
-  const { volumes: named = [] } = request
-  const restored = volumes.flatMap(({ shown, backup }) => backup === undefined ? [] : shown.name)
-  const { healthy = [], lost = [] } = Object.groupBy(restored, name =>
-    all.sourcesOf([name], now)[0]?.disk.state === 'intact' ? 'healthy' : 'lost')
-  return named.length > 0 || healthy.length === 0 || lost.length === 0 ? [] : [
-    `this also rolls back volumes that are not lost: ${someOf(healthy)}. To keep them, add --volume ${lost.join()}`
-  ]
-}
-
-const warningsOf = (order: Order, selection: Selection, volumes: AppVolumes): readonly string[] => [
-  ...accessWarnings(selection, order), ...healthyWarnings(order, selection, volumes),
-  ...selection.volumes.flatMap(({ shown, backup }) =>
-    volumes.sourcesOf([shown.name], order.now).flatMap(sources => newerDataWarnings(sources, backup?.at))),
-  ...listed('these volumes come from earlier backups than the others',
-    selection.volumes.flatMap(({ shown, backup }) => backup && backup !== selection.backup ? shown.name : []))
-].slice(0, REFUSALS_MAX)
-
-/** A first release cannot be rolled back. If it waits for lost volumes, their switch makes it fail. */
-function rolloutRefusals ({ application }: Order, replaced: readonly string[], volumes: AppVolumes): string[] {
-  if (application === undefined || !isUnderway(application.app) || awaitsFirstStart(application.app)) return []
-  const { row: { name }, app: { wanted, serving } } = application
-  if (serving > 0) return [`release ${wanted} is being rolled out: wait, or run hivemind app rollback ${name}`]
-  return replaced.every(one => volumes.isLost(one)) ? [] : [`release ${wanted} is being rolled out: wait for its end`]
-}
-
-/** Somebody who wants a removed application back may not know that its volumes have stayed. */
-function intactDataRefusals ({ request, application, now }: Order, replaced: readonly string[], all: AppVolumes) {
-  const { name, volumes, at, record, undo } = request
-  if (application !== undefined || undo || (volumes ?? at ?? record) !== undefined) return []
-  const sources = all.sourcesOf(replaced, now)
-  const intact = sources.filter(({ disk }) => disk.state === 'intact').map(one => one.name)
-  const advice = recoveryAdvice(sources)
-  return intact.length === 0 ? [] : [
-    `${name} was removed, but these volumes still have newer data than their backups: ${someOf(intact)}. To replace ` +
-      `it, add --volume or --at. ${advice ? `However, ${adviceText(advice)}` : 'To use it: hivemind apply'}`
-  ]
-}
-
-function partialRefusal (users: readonly string[], needed: readonly string[], all: AppVolumes, now: number): string {
-  const found = `${someOf(users)} also needs the volume ${someOf(needed)}, which is lost and not part of this restore`
-  const advice = all.sourcesOf(needed, now).some(hasOtherSource) && recoveryAdvice(all.sourcesOf(all.names, now))
-  return advice ? `${found}. ${advice.remedy}` : `${found}; to go on without its data, add --empty ${needed.join()}`
+  return answer({ ...plan, version }, selection, set, more)
 }
 
 /** A copy is isolated like the clone of a shadow, and has no routes. An external volume becomes an empty own one. */
@@ -271,10 +167,9 @@ async function restoreCopy (app: string, order: Order): Promise<RestorePlan> {
   const services = content.map(one => ({ ...one, spec: { ...one.spec, copy } }))
   // The data has been through the jobs already. A release with `restores` runs none, so this one names itself.
   const head = { app, origin: 'restore', restores: nextNumber(app, inventory), at: now, copyOf } as const
-  const plan = await orderRelease({ ...head, services, schedules: { backups: {}, standbys: {} } }, inventory, context)
+  const plan = await orderRelease({ ...head, services, schedules: { backups: {}, standbys: {} } }, context)
   if (!context.dryRun) await writeVolumes(selection, order)
-  const notes = [`${app} has no routes, no backups and no way out until a file is applied to it`]
   const lacking = volumes.names.filter(name => partIn(selection.backup, volumeName(request.name, name)) === undefined &&
     (ownValue(release.backups ?? {}, name) ?? volumes.sourcesOf([name], now)[0]?.backup) !== undefined)
-  return answer({ ...plan, notes, warnings: [] }, selection, set, { lacking })
+  return answer(plan, selection, set, { lacking })
 }

@@ -12,22 +12,14 @@ import { notFound } from '@hivemind/role'
 import { expectRunSupport } from '../compat.ts'
 import { type OneOff, RUN, type Run, runName } from '../kinds.ts'
 import { someOf } from '../lists.ts'
-import { runRefusals } from '../releases/scope/admission.ts'
-import { SharedNetworks } from '../releases/shared-networks.ts'
-import { isJobRun, nextRunNumber } from '../rollout/runs/history.ts'
+import { nextRunNumber } from '../rollout/runs/history.ts'
 import { runStatus } from '../rollout/runs/status.ts'
 import { isDown } from '../rollout/services/lifecycle.ts'
 import { findApplication, findService, type ServiceVersion, servicesOf } from '../state/applications.ts'
-import { inventoryOf } from '../state/inventory.ts'
 import { sha256 } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
-import {
-  awaitsFirstStart, isReleaseJob, isStopped, presentRelease, stoppedMessage
-} from '../state/stops.ts'
-import { commitOrder, type OrderContext, planWithoutRelease } from './order.ts'
-
-/** The most commands of `app run` that one application runs at a time. */
-const ONE_OFFS_MAX = 16
+import { isHeldBack, presentRelease } from '../state/stops.ts'
+import { baseChange, commitOrder, type OrderContext } from './order.ts'
 
 interface Target { readonly name: string, readonly service: string }
 
@@ -46,13 +38,6 @@ function findServing ({ name, service }: Target, snapshot: Snapshot) {
   if (release === 0) throw new Error(`no release of ${name} serves yet: hivemind app show ${name}`)
   const services = servicesOf(application, release)
   return { application, release, services, version: findService(service, services, name) }
-}
-
-/** Writing a run needs the same rights as any other change of the application. */
-async function write (app: string, refusals: readonly string[], context: OrderContext, work: () => Promise<unknown>) {
-  const inventory = inventoryOf(context.view)
-  const plan = planWithoutRelease(findApplication(app, inventory.applications), inventory, true)
-  await commitOrder({ ...plan, refusals: [...plan.refusals, ...refusals] }, context, async () => { await work() })
 }
 
 /**
@@ -78,9 +63,9 @@ function oneOffOf (request: RunRequest, version: ServiceVersion, services: reado
 
 export async function orderRun (request: RunRequest, context: OrderContext, now: number): Promise<OrderedRun> {
   const { name: app, service, command, entrypoint, detach, copy } = request
-  const { view, caller: { author, scope }, resources } = context
-  const snapshot = new Snapshot(view)
-  const { application, release, services, version } = findServing(request, snapshot)
+  const base = baseChange('run', app, context, now)
+  const { snapshot, caller: { author } } = base
+  const { release, services, version } = findServing(request, snapshot)
   const isJob = version.spec.schedule !== undefined && command.length === 0 && entrypoint === undefined
   const key = detach ? undefined : randomBytes(32).toString('hex')
   const runs = snapshot.runsOf(app)
@@ -89,12 +74,8 @@ export async function orderRun (request: RunRequest, context: OrderContext, now:
     state: 'waiting', note: '', ...!isJob && { oneOff: oneOffOf(request, version, services) },
     ...key && { attachHash: sha256(key) }, ...copy && { copy }
   }
-  const refusals = [
-    ...crowdRefusals(run, runs.filter(isOpenRun)), ...runRefusals(scope, run, version, snapshot),
-    ...isJob && isStopped(application.app, service) ? [stoppedMessage(app, service)] : [],
-    ...isJob && detach ? [] : new SharedNetworks(app, snapshot, scope).entryRefusals()
-  ]
-  await write(app, refusals, context, async () => await resources.create(RUN.name, runName(run), { definition: run }))
+  await commitOrder({ ...base, run: { record: run, service: version } }, async () =>
+    await context.resources.create(RUN.name, runName(run), { definition: run }))
   return { ...runStatus(run), readOnly: run.oneOff?.readOnly ?? [], ...key && { key } }
 }
 
@@ -112,7 +93,7 @@ export async function orderCopy (request: CopyOrder, context: OrderContext, now:
   const { name, service, arrivesAs, source } = request
   const snapshot = new Snapshot(context.view)
   const { application: { app }, version } = findServing(request, snapshot)
-  const isIdle = isReleaseJob(version) ? awaitsFirstStart(app) : isStopped(app, service)
+  const isIdle = isHeldBack(app, version)
   if (!isIdle || snapshot.replicasOf(name).some(one => one.service === service && !one.isRun && !isDown(one)))
     throw new Error(`${service} has not stopped: hivemind app stop ${name} ${service}`)
   const path = posix.resolve('/', request.path, arrivesAs ?? '')
@@ -146,16 +127,6 @@ function volumesForCopy (path: string, { name, spec }: ServiceVersion): string[]
   throw new Error(`${path} is in no writable volume, and a stopped service keeps nothing else: ${advice}`)
 }
 
-function crowdRefusals (run: Run, open: readonly Run[]): string[] {
-  const { app, service } = run
-  if (isJobRun(run)) {
-    return open.filter(one => one.service === service && isJobRun(one)).map(({ number, state }) =>
-      `run ${number} of ${service} is still ${state}. Wait, or end it: hivemind app cancel ${app} ${service} ${number}`)
-  }
-  const isFull = open.filter(one => !isJobRun(one)).length >= ONE_OFFS_MAX
-  return isFull ? [`${app} runs ${ONE_OFFS_MAX} commands, and no more are possible: hivemind app runs ${app}`] : []
-}
-
 /** An operator may trigger a job: it runs only what the file says, so it reveals no secrets. */
 export async function triggerJob (target: Target, context: OrderContext, now: number): Promise<RunStatus> {
   const { name, service } = target
@@ -166,13 +137,13 @@ export async function triggerJob (target: Target, context: OrderContext, now: nu
 
 /** A run that has ended stays as it is. */
 export async function cancelRun (
-  { name, service, run: number }: Target & { readonly run: number }, context: OrderContext
+  { name, service, run: number }: Target & { readonly run: number }, context: OrderContext, now: number
 ): Promise<RunStatus> {
   const run = new Snapshot(context.view).runsOf(name).find(one => one.service === service && one.number === number)
   if (run === undefined) throw notFound(`${service} has no run ${number}; hivemind app runs ${name} shows all`)
   if (!isOpenRun(run)) return runStatus(run)
   const ending = { state: 'cancelled', note: `${context.caller.author} has cancelled it` }
-  await write(name, [], context, async () =>
+  await commitOrder(baseChange('cancel', name, context, now), async () =>
     await context.resources.change(run.row, ({ definition }) => ({ definition: { ending, ...definition } })))
   return { ...runStatus(run), note: `it stops: ${ending.note}` }
 }

@@ -2,13 +2,11 @@
  * Copies the users that `auth` names from the private part of a service to a secret of their own. So balancers read
  * names and hashes, and nothing else of the application. A route admits nobody until its secret exists.
  */
-import { hashCostRefusal, listUsers, type PrivatePart, parseUsers, type RouteUser } from '@hivemind/contracts'
+
 import type { Context } from '@hivemind/role'
-import { supportsRouteAccess } from '../compat.ts'
-import type { Release } from '../kinds.ts'
-import type { PrivateParts, WantedService } from '../releases/draft.ts'
+import { usersIn } from '../checks/access.ts'
 import { readSecret, type SecretStore } from '../secrets.ts'
-import { ownValue, type ServiceVersion, servicesOf } from '../state/applications.ts'
+import { servicesOf } from '../state/applications.ts'
 import { currentRelease } from '../state/history.ts'
 import { usersSecretName } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
@@ -16,53 +14,6 @@ import type { View } from '../view.ts'
 import { readPrivateParts } from './private-parts.ts'
 
 const RETRY_MS = 2_000
-
-/** @throws {SyntaxError} */
-const usersIn = ({ secrets }: PrivatePart, name: string): string =>
-  parseUsers(Buffer.from(ownValue(secrets, name) ?? '', 'base64').toString())
-
-const namesIn = ({ spec }: Pick<WantedService, 'spec'>): string[] =>
-  [...new Set(spec.routes.flatMap(({ auth }) => auth ?? []))]
-
-export function usersRefusals (services: readonly WantedService[], view: View): string[] {
-  return services.flatMap(service => namesIn(service).flatMap(name => {
-    if (!supportsRouteAccess(view))
-      return `service ${service.name}: release 0.1.4 knows no auth; upgrade all nodes, and run: hivemind upgrade finish`
-    try {
-      if (name !== '') usersIn(service.private, name)
-      return []
-    } catch (error) { return `service ${service.name}: the secret ${name} of auth: ${(error as Error).message}` }
-  }))
-}
-
-/** An invalid secret has no users here, because `usersRefusals` reports it. */
-function validUsersIn (part: PrivatePart | undefined, name: string): readonly RouteUser[] {
-  try {
-    return part === undefined ? [] : listUsers(usersIn(part, name))
-  } catch { return [] }
-}
-
-/** Only a file or a variable brings new hashes. Other orders repeat a stored release, which must remain possible. */
-export function newHashRefusals (
-  origin: Release['origin'], services: readonly WantedService[], present: readonly ServiceVersion[], parts: PrivateParts
-): string[] {
-  if (origin !== 'apply' && origin !== 'env') return []
-  const stored = present.flatMap(one => namesIn(one).flatMap(name => validUsersIn(parts.get(one.secret), name)))
-  return services.flatMap(service => namesIn(service).flatMap(name => {
-    const refusal = hashCostRefusal(validUsersIn(service.private, name), stored)
-    return refusal === null ? [] : `service ${service.name}: the secret ${name} of auth: ${refusal}`
-  }))
-}
-
-/** A rollback restores the secrets of its release, and so users that were removed. Each line completes "this ...". */
-export function returningUsers (
-  services: readonly WantedService[], present: readonly ServiceVersion[], parts: PrivateParts
-): string[] {
-  const differs = (name: string, { secrets }: PrivatePart): boolean => present.some(({ secret }) =>
-    ![undefined, ownValue(secrets, name)].includes(ownValue(parts.get(secret)?.secrets ?? {}, name)))
-  return services.flatMap(one => one.spec.routes.filter(({ auth }) => auth && differs(auth, one.private)))
-    .map(({ host, path }) => `restores the earlier users and passwords of ${host}${path}, also those removed since`)
-}
 
 /** The secret of a private part, and the name of the users in it. */
 interface Source { readonly secret: string, readonly auth: string }

@@ -1,4 +1,5 @@
 /** What an order has to check and to say when volumes, networks or routes pass between operators and admins. Pure. */
+
 import { GUEST_KINDS, isMarked } from '@hivemind/contracts'
 import { type ResourceRow, shellLine } from '@hivemind/role'
 import { listed } from '../lists.ts'
@@ -6,27 +7,11 @@ import { cloneSpec } from '../rollout/shadows/clone.ts'
 import type { NamedSpec } from '../state/applications.ts'
 import { cloneName, ingressesOf, TAGS } from '../state/names.ts'
 import {
-  admitCommand, handOverCommand, isAdminOnly, isAmong, isTrusted, isVouchedFor, labelOf, lenderOf, type Part, partsIn,
-  partsOf, strangersIn
+  admitCommand, handOverCommand, isAdminOnly, isAmong, isTrusted, isVouchedFor, labelOf, lenderOf, type Part,
+  partsIn, partsOf, strangersIn
 } from '../state/ownership.ts'
 import { isRestricted } from '../state/rights.ts'
 import type { Snapshot } from '../state/snapshot.ts'
-
-export interface Access {
-  /** Why the order needs an admin, although its services do not. */
-  readonly reasons: readonly string[]
-  readonly refusals: readonly string[]
-  readonly warnings: readonly string[]
-}
-
-/** @param shadow - the number of the release, if it is tried as a shadow */
-export const accessOf = (
-  app: string, services: readonly NamedSpec[], shadow: number | undefined, snapshot: Snapshot
-): Access => ({
-  reasons: closedVolumeReasons(app, services, snapshot),
-  refusals: adoptionRefusals(app, services, shadow, snapshot),
-  warnings: accessWarnings(app, services, snapshot)
-})
 
 const rowsOf = (parts: readonly Part[], snapshot: Snapshot): ResourceRow[] =>
   [...new Set(parts.flatMap(({ kind, name }) => snapshot.find(kind, name) ?? []))]
@@ -35,7 +20,7 @@ const volumesAmong = (parts: readonly Part[], snapshot: Snapshot): ResourceRow[]
   rowsOf(parts.filter(({ kind }) => kind === GUEST_KINDS.guest), snapshot)
 
 /** An application that was opened to operators may still have volumes from its time as an admin-only one. */
-function closedVolumeReasons (app: string, services: readonly NamedSpec[], snapshot: Snapshot): string[] {
+export function closedVolumeReasons (app: string, services: readonly NamedSpec[], snapshot: Snapshot): string[] {
   if (services.some(isRestricted)) return []
   const serving = partsIn(app, ['serving'], snapshot)
   const added = volumesAmong(partsOf(app, services).filter(part => !isAmong(serving, part)), snapshot)
@@ -48,7 +33,8 @@ function closingParts (app: string, services: readonly NamedSpec[], snapshot: Sn
   return partsOf(app, services).filter(part => !isAmong(closed, part))
 }
 
-function adoptionRefusals (
+/** @param shadow - the number of the release, if it is tried as a shadow */
+export function adoptionRefusals (
   app: string, services: readonly NamedSpec[], shadow: number | undefined, snapshot: Snapshot
 ): string[] {
   if (!services.some(isRestricted)) return []
@@ -71,7 +57,7 @@ function adoptionRefusals (
   ])]
 }
 
-function accessWarnings (app: string, services: readonly NamedSpec[], snapshot: Snapshot): string[] {
+export function accessWarnings (app: string, services: readonly NamedSpec[], snapshot: Snapshot): string[] {
   if (!services.some(isRestricted)) {
     const opened = volumesAmong(partsOf(app, services), snapshot).filter(isMarked)
     return listed('this release needs no admin, so operators will be able to read', opened.map(labelOf))

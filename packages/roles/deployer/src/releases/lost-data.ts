@@ -1,4 +1,5 @@
 /** What the plan of an order says about volumes whose data is out of reach, or is about to be passed over. Pure. */
+
 import { adviceText, type DataSources, recoveryAdvice, restoreCommand } from '@hivemind/contracts'
 import { remedyText, shellLine } from '@hivemind/role'
 import { supportsProtectedVolumes } from '../compat.ts'
@@ -23,7 +24,7 @@ export function dataFindings (
   app: string, services: readonly NamedSpec[], snapshot: Snapshot, now: number
 ): DataFindings {
   const application = snapshot.applications.get(app)
-  if (application?.app.removing === true) return { refusals: removalObstacles(app, snapshot), warnings: [] }
+  if (application?.app.removing === true) return { refusals: [], warnings: [] }
   if (!supportsProtectedVolumes(snapshot.view)) return { refusals: [], warnings: [] }
   const mounts = mountsOf(services.filter(({ spec }) => spec.replicas > 0))
   const served = mountsOf(application === undefined ? [] : servicesOf(application, application.app.serving))

@@ -10,7 +10,7 @@ import { stopsForVolumes } from '../rollout/services/volumes.ts'
 import {
   type Application, type NamedSpec, type ServiceVersion, servicesOf, sharesNetwork
 } from '../state/applications.ts'
-import { currentRelease, isUnderway } from '../state/history.ts'
+import { currentRelease, isUnderway, type ScaledService } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import { awaitsFirstStart } from '../state/stops.ts'
@@ -59,7 +59,7 @@ function addressNotes (services: readonly DraftedService[]): string[] {
 }
 
 /** The same holds for the addresses that `app scale` takes away. @param counts - the new numbers of replicas */
-export function scaleNotes (services: readonly ServiceVersion[], counts: ReadonlyMap<string, number>): string[] {
+export function scaleNotes (services: readonly ScaledService[], counts: ReadonlyMap<string, number>): string[] {
   const shrinking = new Set(services.filter(({ name, replicas }) => (counts.get(name) ?? replicas) < replicas)
     .filter(({ name, spec }) => counts.get(name) !== 0 || !keepsAddress(spec)).map(({ name }) => name))
   const callers = services.filter(({ spec }) => !spec.job && spec.dependsOn.some(one => shrinking.has(one.service)))

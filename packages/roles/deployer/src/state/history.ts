@@ -1,7 +1,8 @@
 /** What became of the releases of an application, and which one a rollback means. Pure. */
+
 import type { ReleaseState, ReleaseStatus } from '@hivemind/contracts'
 import { type App, isShadowPhase, type PastRelease, type Release } from '../kinds.ts'
-import { type Application, type NamedSpec, ownValue, servicesOf } from './applications.ts'
+import { type Application, type NamedSpec, ownValue, type ServiceVersion, servicesOf } from './applications.ts'
 import type { Snapshot } from './snapshot.ts'
 import { awaitsFirstStart } from './stops.ts'
 
@@ -31,6 +32,12 @@ export const isUnderway = (app: App): boolean => ['shadow', 'rolling', 'canary']
 /** The release that serves when the rollout has ended, as far as is known; 0 for none. */
 export const currentRelease = (app: App): number =>
   ['failed', 'shadow', 'shadowed'].includes(releaseState(app, app.wanted)) ? app.serving : app.wanted
+
+/** The services of the release that is being rolled out, and of the one that serves. */
+export function presentServices (application: Application | undefined): ServiceVersion[] {
+  if (application === undefined) return []
+  return [currentRelease(application.app), application.app.serving].flatMap(number => servicesOf(application, number))
+}
 
 /** The field `past` once another release is ordered. A release that has never served pushes out none that has. */
 export function pastAfter (app: App): PastRelease[] {

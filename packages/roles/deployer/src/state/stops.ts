@@ -3,8 +3,9 @@
  * incomplete. Pure.
  *
  * Only the planner gives a stopped service no replicas. Orders still count them, so it keeps its numbers, its hosts and
- * its share of a quota, and a start needs no new admission.
+ * its share of a quota.
  */
+
 import { COPY_EXIT, isOpenRun } from '@hivemind/contracts'
 import type { App, Run } from '../kinds.ts'
 import { type Application, type NamedSpec, servicesOf } from './applications.ts'
@@ -23,6 +24,10 @@ export const stoppableNames = (services: readonly NamedSpec[]): string[] =>
   services.filter(one => !isReleaseJob(one)).map(({ name }) => name)
 
 export const isStopped = ({ stopped = [] }: App, service: string): boolean => stopped.includes(service)
+
+/** Whether a service waits for `app start`. The job of a release does so only before the first rollout. */
+export const isHeldBack = (app: App, service: NamedSpec): boolean =>
+  isReleaseJob(service) ? awaitsFirstStart(app) : isStopped(app, service.name)
 
 export function isWhollyStopped (application: Application): boolean {
   const { app } = application

@@ -1,4 +1,5 @@
 /** The part of every new release that is about stored variables: it fills them in, and checks that none goes wrong. */
+
 import { isDeepStrictEqual } from 'node:util'
 import {
   APPLICATION_LIMITS, givenNames, type ReleaseTemplates, referencesOf, type Templating, withoutGiven
@@ -45,7 +46,6 @@ interface Present {
   readonly wanted: ReleaseTemplates | undefined
   readonly serving: ReleaseTemplates | undefined
   readonly keepsTemplates: boolean
-  readonly needsAdmin: readonly string[]
 }
 
 export async function fillVariables (
@@ -62,7 +62,7 @@ export async function fillVariables (
     readTemplates(app && releases?.get(app.wanted), context), readTemplates(app && releases?.get(app.serving), context)
   ])
   const keepsTemplates = supportsVariables(context.view)
-  return new ReleaseVariables(request, { application, variables, onTrial, wanted, serving, keepsTemplates, needsAdmin })
+  return new ReleaseVariables(request, { application, variables, onTrial, wanted, serving, keepsTemplates })
 }
 
 /** With the real values, the limits on sizes would tell their lengths to a caller who may only plan. */
@@ -87,8 +87,6 @@ export class ReleaseVariables {
     this.services = request.services.map(one => this.#filler.fill(one, this.#templates ?? {}))
     this.#kept = present.keepsTemplates ? this.#templates && keep(this.#templates, present) : undefined
   }
-
-  get needsAdmin (): readonly string[] { return this.#present.needsAdmin }
 
   get fields (): Pick<Release, 'templates'> { return this.#kept === undefined ? {} : { templates: this.#kept.use } }
 

@@ -54,6 +54,10 @@ const acceptsEither = ({ auth, directives }: Access): boolean => auth !== '' && 
 
 export const isRestricted = (access: Access): boolean => access.auth !== '' || listedBy('deny', access).length > 0
 
+/** Whether a client gets in that has no password, and whose address no rule names. */
+export const admitsStrangers = (access: Access): boolean =>
+  !hasAllowList(access) && (access.auth === '' || exempted(access).includes('all'))
+
 export function isSameAccess (one: Access, other: Access): boolean {
   const textOf = ({ auth, allow, directives }: Access): string => JSON.stringify([auth, allow.toSorted(), directives])
   return textOf(one) === textOf(other)

@@ -1,4 +1,5 @@
 /** The service that an order takes away. Each line completes "this ...". Pure. */
+
 import { exposuresOf } from '@hivemind/contracts'
 import { listed, someOf } from '../../lists.ts'
 import { Clock } from '../../rollout/model/clock.ts'
@@ -10,7 +11,7 @@ import {
 } from '../../state/applications.ts'
 import type { ScaledService } from '../../state/history.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
-import type { Draft, DraftedService } from '../draft.ts'
+import type { DraftedService } from '../draft.ts'
 
 const runs = ({ spec, replicas }: ScaledService): boolean => !spec.job && replicas > 0
 
@@ -31,17 +32,6 @@ const namesOf = (services: readonly NamedSpec[]): string[] => services.map(({ na
 const shareVolume = (one: NamedSpec, other: NamedSpec): boolean =>
   one.spec.volumes.some(({ name }) => other.spec.volumes.some(volume => volume.name === name))
 
-/** @param present - the services that may run now: those of the release that serves, and of the one on trial */
-export function releaseInterruptions (
-  app: string, { services, removed }: Draft, present: readonly ServiceVersion[], snapshot: Snapshot
-): string[] {
-  const after = services.map(one => ({ ...one, replicas: one.change.replicas }))
-  return [
-    ...updateInterruptions(app, present, after, snapshot), ...stopInterruptions(app, present, after),
-    ...listed(`stops and removes these services of ${app}`, namesOf(removed.filter(runs)))
-  ]
-}
-
 /** For an order that lets a rollout go on, or go back: only the revisions that run now are replaced. */
 export function switchInterruptions (application: Application, from: number, to: number, snapshot: Snapshot): string[] {
   const { name } = application.row
@@ -51,7 +41,8 @@ export function switchInterruptions (application: Application, from: number, to:
   return updateInterruptions(name, present, after, snapshot)
 }
 
-function updateInterruptions (
+/** @param present - the services that may run now: those of the release that serves, and of the one on trial */
+export function updateInterruptions (
   app: string, present: readonly ServiceVersion[], after: ReadonlyArray<ScaledService & Pick<DraftedService, 'keeps'>>,
   snapshot: Snapshot
 ): string[] {

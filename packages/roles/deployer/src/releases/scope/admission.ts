@@ -2,15 +2,16 @@
  * What a token with the permission `deployer` may order for one of its applications. The whole release must be within
  * its scope, also the parts that somebody else has applied, because the token chooses the code that uses them. Pure.
  */
+
 import { appOfImage, matchText, ROUTE, UNKNOWN_IMAGE } from '@hivemind/contracts'
 import { coversApp, coversHost, isGranted, type ScopeGrant, type TokenScope } from '@hivemind/role'
 import { supportsRuntimeOptions } from '../../compat.ts'
 import type { Run } from '../../kinds.ts'
 import { someOf } from '../../lists.ts'
 import { type NamedSpec, ownValue, type ServiceVersion } from '../../state/applications.ts'
-import { runningReleases } from '../../state/history.ts'
+import { runningReleases, type ScaledService } from '../../state/history.ts'
 import { ingressesOf, TAGS } from '../../state/names.ts'
-import { Snapshot } from '../../state/snapshot.ts'
+import type { Snapshot } from '../../state/snapshot.ts'
 import type { View } from '../../view.ts'
 import type { Draft } from '../draft.ts'
 import { asRun, quotaRefusals, unlimitedRefusals } from './quota.ts'
@@ -54,42 +55,42 @@ function wildcardRefusals (scope: TokenScope, { spec }: NamedSpec, serving: read
       'name each host, or let an operator apply this route once')
 }
 
-/** @param scope - undefined for a caller who is not limited by one */
+/** Why these services are beyond the hosts and grants of a token. */
 export function scopeRefusals (
-  scope: TokenScope | undefined, { app, shadow }: { readonly app: string, readonly shadow?: object | undefined },
-  { services, scale }: Draft, view: View
+  scope: TokenScope, { app, shadow }: { readonly app: string, readonly shadow?: object | undefined },
+  services: readonly NamedSpec[], snapshot: Snapshot
 ): string[] {
-  if (scope === undefined) return []
+  const { view } = snapshot
   if (!supportsRuntimeOptions(view))
     return ['a deployer needs the role hypervisor; after an upgrade, an admin must run: hivemind upgrade finish']
-  const snapshot = new Snapshot(view)
+  const [serving = []] = runningReleases(app, snapshot)
+  const refusals = services.flatMap(one => [
+    ...grantRefusals(scope, one), ...routeRefusals(scope, app, one, view), ...wildcardRefusals(scope, one, serving)
+  ].map(refusal => `service ${one.name}: ${refusal}`))
+  return shadow === undefined ? refusals : [...unlessGranted(scope, 'shadows', 'a shadow'), ...refusals]
+}
+
+export function releaseQuotaRefusals (
+  scope: TokenScope, app: string, services: readonly ScaledService[], scale: Draft['scale'], snapshot: Snapshot
+): string[] {
   // If the release fails, the one that serves stays, but without the numbers of `app scale` that this order ends.
   const [serving = []] = runningReleases(app, snapshot, scale)
-  const scaled = services.map(one => ({ ...one, replicas: one.change.replicas }))
-  return [
-    ...shadow === undefined ? [] : unlessGranted(scope, 'shadows', 'a shadow'),
-    ...services.flatMap(one => [
-      ...grantRefusals(scope, one), ...routeRefusals(scope, app, one, view), ...wildcardRefusals(scope, one, serving)
-    ].map(refusal => `service ${one.name}: ${refusal}`)),
-    ...unlimitedRefusals(services), ...quotaRefusals(scope, app, [serving, scaled], snapshot)
-  ]
+  return [...unlimitedRefusals(services), ...quotaRefusals(scope, app, [serving, services], snapshot)]
 }
 
 /** Why a token may not order `app scale`, whose numbers hold for every release that runs. */
 export function scopedScaleRefusals (
-  scope: TokenScope | undefined, app: string, scale: Draft['scale'], view: View
+  scope: TokenScope, app: string, scale: Draft['scale'], snapshot: Snapshot
 ): string[] {
-  if (scope === undefined) return []
-  const snapshot = new Snapshot(view)
   const growing = runningReleases(app, snapshot).flat().filter(one => (ownValue(scale, one.name) ?? 0) > one.replicas)
   return [...unlimitedRefusals(growing), ...quotaRefusals(scope, app, runningReleases(app, snapshot, scale), snapshot)]
 }
 
 /** Why a token may not order a run, which needs room for one more container unless its release has counted that. */
 export function runRefusals (
-  scope: TokenScope | undefined, { app, oneOff }: Run, service: ServiceVersion, snapshot: Snapshot
+  scope: TokenScope, { app, oneOff }: Run, service: ServiceVersion, snapshot: Snapshot
 ): string[] {
-  if (scope === undefined || (oneOff === undefined && service.replicas > 0)) return []
+  if (oneOff === undefined && service.replicas > 0) return []
   const releases = runningReleases(app, snapshot).map(services => [...services, asRun(service)])
   return [...unlimitedRefusals([service]), ...quotaRefusals(scope, app, releases, snapshot)]
 }

@@ -2,9 +2,9 @@
  * Tells how much disk a release takes, and refuses a release or an `app scale` that certainly does not fit. Pure.
  *
  * A new application must leave the floor of each node free. Later releases may use the floor, so that a fix can be
- * deployed on a full node. A rollback or a restore is never refused here.
+ * deployed on a full node.
  */
-import type { Plan } from '@hivemind/contracts'
+
 import type { Caller, MemberRow } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import type { App } from '../../kinds.ts'
@@ -12,28 +12,23 @@ import { someOf } from '../../lists.ts'
 import { type Application, servicesOf } from '../../state/applications.ts'
 import { scopeTags } from '../../state/disk-groups.ts'
 import { isUnderway, type ScaledService } from '../../state/history.ts'
-import { Snapshot } from '../../state/snapshot.ts'
-import type { View } from '../../view.ts'
+import type { Snapshot } from '../../state/snapshot.ts'
 import type { Draft } from '../draft.ts'
 import { type Demand, demandsOf, hasFile, STORAGE, sizeMiBOf, sum, totalMiB } from './demands.ts'
 
-interface Order extends Pick<App, 'preview'> { readonly app: string, readonly restores?: number | undefined }
+interface Order extends Pick<App, 'preview'> { readonly app: string }
 
-interface Asking { readonly view: View, readonly caller: Pick<Caller, 'scope'>, readonly dryRun?: boolean }
+export const plannedDiskMiB = (order: Order, draft: Draft, scope: Caller['scope'], snapshot: Snapshot): number =>
+  totalMiB(draftDemands(order, draft, scope, snapshot))
 
-/** Only a dry run has this field, because a line in every `apply` would teach people to skip its output. */
-export function plannedDisk (order: Order, draft: Draft, { view, caller, dryRun }: Asking): Pick<Plan, 'diskMiB'> {
-  const diskMiB = dryRun ? totalMiB(draftDemands(order, draft, caller.scope, new Snapshot(view))) : 0
-  return diskMiB > 0 ? { diskMiB } : {}
-}
-
-export function diskRefusals (order: Order, draft: Draft, { view, caller }: Asking): readonly string[] {
-  const snapshot = new Snapshot(view)
+export function diskRefusals (
+  order: Order, draft: Draft, scope: Caller['scope'], snapshot: Snapshot
+): readonly string[] {
   const application = snapshot.applications.get(order.app)
   const rules = application === undefined
     ? { keepsFloor: true, promised: promisedDemands(snapshot), freedMiB: 0 }
     : { keepsFloor: false, promised: [], freedMiB: supersededMiB(application, snapshot) }
-  return shortages(draftDemands(order, draft, caller.scope, snapshot), rules, snapshot).slice(0, 1)
+  return shortages(draftDemands(order, draft, scope, snapshot), rules, snapshot).slice(0, 1)
 }
 
 /** @param counts - the new numbers of replicas. The disks of a service that shrinks may be freed for the others. */
@@ -53,7 +48,7 @@ export function scaleDiskRefusals (
 }
 
 function draftDemands (order: Order, draft: Draft, scope: Caller['scope'], snapshot: Snapshot): readonly Demand[] {
-  if (!draft.changed || order.restores !== undefined) return []
+  if (!draft.changed) return []
   const application = snapshot.applications.get(order.app)
   const before = new Map(application && servicesOf(application, application.app.wanted).map(one => [one.name, one]))
   const services = draft.services.map(({ name, spec, keeps, change: { replicas } }) => {

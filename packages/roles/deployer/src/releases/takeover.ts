@@ -2,6 +2,7 @@
  * Checks `apply --take-from`: which routes a release takes from another application, and whether its author may order
  * that. `rollout/resources/takeover.ts` moves them. Pure.
  */
+
 import {
   accessIn, GUEST_KINDS, isAddressRule, matchText, ROUTE, routeEntryOf, routeTableOf, servingRoute
 } from '@hivemind/contracts'
@@ -9,8 +10,6 @@ import { type Caller, coversApp, type ResourceRow } from '@hivemind/role'
 import { supportsRouteAccess } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed } from '../lists.ts'
-import { withoutRoutes } from '../releases/consequences/access.ts'
-import type { Draft } from '../releases/draft.ts'
 import { takenOver } from '../rollout/resources/release-access.ts'
 import { settingsClash } from '../rollout/resources/route-settings.ts'
 import { cededBy } from '../rollout/resources/takeover.ts'
@@ -20,6 +19,8 @@ import { type Ingress, ingressesOf, TAGS, usersPrefix, volumeResource } from '..
 import { isAdminOnly } from '../state/ownership.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import { isStopped } from '../state/stops.ts'
+import { withoutRoutes } from './consequences/access.ts'
+import type { Draft } from './draft.ts'
 
 /** Their names must fit into the resource of the former owner. */
 const CEDED_MAX = 32

@@ -1,4 +1,5 @@
 /** Which volumes a restore of an application replaces, and with what. Pure. */
+
 import {
   ADMIN_ONLY_MARK,
   adviceText,
@@ -7,8 +8,10 @@ import {
   backupsOf,
   chooseBackup,
   type DataSources,
-  GUEST_KINDS, GUEST_TOPICS,
-  isStranded,keptNamesIn,
+  GUEST_KINDS,
+  GUEST_TOPICS,
+  isStranded,
+  keptNamesIn,
   lifeOf,
   markOf,
   partIn,
@@ -22,7 +25,8 @@ import {
   type restoreRequest,
   type UndoTerms,
   undoDraft,
-  volumeLike, volumeResourceName
+  volumeLike,
+  volumeResourceName
 } from '@hivemind/contracts'
 import { notFound, type ResourceRow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
@@ -47,8 +51,18 @@ export interface NewVolume {
 
 export interface Selection { readonly backup?: Backup | undefined, readonly volumes: readonly NewVolume[] }
 
-export const ownVolumes = ({ spec }: Service): readonly string[] =>
+const ownVolumes = ({ spec }: Service): readonly string[] =>
   spec.volumes.filter(({ external }) => !external).map(({ name }) => name)
+
+export const usersOf = (volumes: readonly string[], services: readonly ServiceVersion[]): string[] =>
+  services.filter(one => ownVolumes(one).some(volume => volumes.includes(volume))).map(one => one.name)
+
+export function backupAdminReasons ({ volumes }: Selection): readonly string[] {
+  const subjects = volumes.flatMap(({ backup }) => backup?.isAdminOnly === true ? backup.subject : [])
+  return [...new Set(subjects.map(subject => subject.startsWith('app/')
+    ? 'it was admin-only at that backup'
+    : 'that backup was made while no release mounted the volume'))]
+}
 
 const newCopyIn = ({ as, replace }: Request): string | undefined => replace ? undefined : as
 

@@ -1,0 +1,81 @@
+/** Checks who can read the data of an application after a change, and who gets in at its routes. Pure. */
+
+import {
+  type Consequence, hashCostRefusal, listUsers, type PrivatePart, parseUsers, type RouteUser
+} from '@hivemind/contracts'
+import { supportsRouteAccess } from '../compat.ts'
+import { accessWarnings } from '../releases/admin-only.ts'
+import { forecastAccess } from '../releases/consequences/access.ts'
+import { type NamedSpec, ownValue } from '../state/applications.ts'
+import { presentServices } from '../state/history.ts'
+import { adminReasons } from '../state/rights.ts'
+import { type Change, type ChangeWith, introducesRelease, isOnlyShadow, writesRelease } from './change.ts'
+import { announce, note, refuse, warn } from './check.ts'
+
+export function volumesChangingHands (change: Change): Consequence[] {
+  if (!introducesRelease(change)) return []
+  return warn('opens', accessWarnings(change.app, change.after.services, change.snapshot))
+}
+
+/** Backups are found by name, so they may be those of an earlier application with other rights. */
+export function backupWithOtherRights ({ app, application, restore, inventory }: ChangeWith<'restore'>): Consequence[] {
+  const { backup } = restore.selection
+  if (application === undefined || backup?.subject !== `app/${app}`) return []
+  const isClosed = adminReasons(application, inventory.running).length > 0
+  if (isClosed === backup.isAdminOnly) return []
+  if (isClosed) return warn('opens', `${app} is admin-only, but operators could write the data of that backup`)
+  return warn('opens', `that backup is admin-only, but ${app} is not, so operators will be able to read its data`)
+}
+
+/** These lines tell of the routes of others. A refused plan may name any host, so its caller must not read them. */
+export function routeRules (change: ChangeWith<'release'>): Consequence[] {
+  const { release: { record, takeover }, snapshot } = change
+  const { losses, notes } = forecastAccess(record, takeover.routed, snapshot.view)
+  if (!writesRelease(change) || isOnlyShadow(change)) return note(notes)
+  return [...announce('opens', losses), ...note(notes)]
+}
+
+/** @throws {SyntaxError} */
+export const usersIn = ({ secrets }: PrivatePart, name: string): string =>
+  parseUsers(Buffer.from(ownValue(secrets, name) ?? '', 'base64').toString())
+
+const authSecretsOf = ({ spec }: NamedSpec): string[] => [...new Set(spec.routes.flatMap(({ auth }) => auth ?? []))]
+
+export function invalidUsers ({ release, snapshot }: ChangeWith<'release'>): Consequence[] {
+  return refuse(release.draft.services.flatMap(service => authSecretsOf(service).flatMap(name => {
+    if (!supportsRouteAccess(snapshot.view))
+      return `service ${service.name}: release 0.1.4 knows no auth; upgrade all nodes, and run: hivemind upgrade finish`
+    try {
+      if (name !== '') usersIn(service.private, name)
+      return []
+    } catch (error) {
+      return `service ${service.name}: the secret ${name} of auth: ${(error as Error).message}`
+    }
+  })))
+}
+
+/** An invalid secret has no users here, because `invalidUsers` reports it. */
+function validUsersIn (part: PrivatePart | undefined, name: string): readonly RouteUser[] {
+  try {
+    return part === undefined ? [] : listUsers(usersIn(part, name))
+  } catch { return [] }
+}
+
+export function costlyHashes ({ application, release: { draft, parts } }: ChangeWith<'release'>): Consequence[] {
+  const stored = presentServices(application)
+    .flatMap(one => authSecretsOf(one).flatMap(name => validUsersIn(parts.get(one.secret), name)))
+  return draft.services.flatMap(service => authSecretsOf(service).flatMap(name => {
+    const refusal = hashCostRefusal(validUsersIn(service.private, name), stored)
+    return refusal === null ? [] : refuse(`service ${service.name}: the secret ${name} of auth: ${refusal}`)
+  }))
+}
+
+/** An earlier release comes back with its secrets, and so with the users that were removed since. */
+export function returningUsers ({ application, release: { draft, parts } }: ChangeWith<'release'>): Consequence[] {
+  const present = presentServices(application).flatMap(({ secret }) => parts.get(secret) ?? [])
+  const differs = (name: string, { secrets }: PrivatePart): boolean =>
+    present.flatMap(part => ownValue(part.secrets, name) ?? []).some(users => users !== ownValue(secrets, name))
+  const routes = draft.services.flatMap(one => one.spec.routes.filter(({ auth }) => auth && differs(auth, one.private)))
+  return announce('opens', routes.map(({ host, path }) =>
+    `restores the earlier users and passwords of ${host}${path}, also those removed since`))
+}

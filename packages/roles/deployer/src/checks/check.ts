@@ -1,0 +1,79 @@
+/** What a check is, how it words its findings, and how a list of checks is run. Pure. */
+
+import type { Consequence, WarningKind } from '@hivemind/contracts'
+import { someOf } from '../lists.ts'
+import { type Change, type ChangeWith, type Origin, writesRelease } from './change.ts'
+
+export interface Check {
+  readonly run: (change: Change) => readonly Consequence[]
+  /**
+   * Who may read what it finds. `may-change` excludes a caller who lacks the rights for the application, and
+   * `accepted` a caller whose order is refused for any reason. A hidden refusal still refuses.
+   */
+  readonly shownTo: 'anybody' | 'may-change' | 'accepted' | 'admin'
+  /** The orders that it lets pass although they meet its condition. */
+  readonly except?: readonly Origin[]
+}
+
+type Lines = string | readonly string[]
+
+const consequencesOf = (kind: Consequence['kind'], field: Consequence['field'], lines: Lines): Consequence[] =>
+  [lines].flat().map(text => ({ kind, field, text }))
+
+export const refuse = (lines: Lines): Consequence[] => consequencesOf('refusal', 'refusals', lines)
+export const requireAdmin = (reasons: Lines): Consequence[] => consequencesOf('needs-admin', 'needsAdmin', reasons)
+/** Each line completes "this deletes ...". */
+export const announceLoss = (lines: Lines): Consequence[] => consequencesOf('deletes', 'losses', lines)
+/** Each line completes "this ...". */
+export const announce = (kind: WarningKind, lines: Lines): Consequence[] => consequencesOf(kind, 'announcements', lines)
+/** Each line is a whole sentence. */
+export const warn = (kind: WarningKind, lines: Lines): Consequence[] => consequencesOf(kind, 'warnings', lines)
+export const note = (lines: Lines): Consequence[] => consequencesOf('note', 'notes', lines)
+
+const hasPart = <Part extends keyof Change>(change: Change, part: Part): change is ChangeWith<Part> =>
+  change[part] !== undefined
+
+/** A check of a part that only some changes have finds nothing in the others. */
+function ofPart<Part extends keyof Change> (part: Part, applies: (change: ChangeWith<Part>) => boolean = () => true) {
+  return (run: (change: ChangeWith<Part>) => readonly Consequence[]): Check['run'] =>
+    change => hasPart(change, part) && applies(change) ? run(change) : []
+}
+
+export const ofRelease = ofPart('release')
+export const ofNewRelease = ofPart('release', writesRelease)
+export const ofRestore = ofPart('restore')
+export const ofRefresh = ofPart('restore', ({ restore }) => restore.request.replace === true)
+export const ofRun = ofPart('run')
+export const ofVariables = ofPart('variables')
+
+export const textsIn = (field: Consequence['field'], consequences: readonly Consequence[]): string[] =>
+  consequences.filter(one => one.field === field).map(({ text }) => text)
+
+const isRefusal = ({ kind }: Consequence): boolean => kind === 'refusal'
+
+export interface Judgement {
+  /** What the caller may read, each once, in the order of the checks. */
+  readonly consequences: readonly Consequence[]
+  readonly mayChange: boolean
+  readonly isRefused: boolean
+}
+
+export function judge (change: Change, checks: readonly Check[]): Judgement {
+  const { app, origin, caller: { isAdmin }, changed } = change
+  const results = checks
+    .filter(({ except = [] }) => !except.includes(origin))
+    .map(({ run, shownTo }) => ({ shownTo, found: run(change) }))
+  const all = results.flatMap(({ found }) => found)
+
+  const reasons = textsIn('needsAdmin', all)
+  const mayChange = isAdmin || reasons.length === 0
+  const isAccepted = mayChange && !all.some(isRefusal)
+  const mayRead = { 'anybody': true, 'may-change': mayChange, 'accepted': isAccepted, 'admin': isAdmin }
+  const shown = results.filter(({ shownTo }) => mayRead[shownTo]).flatMap(({ found }) => found)
+
+  if (changed && !mayChange) shown.unshift(...refuse(`only an admin may change ${app}: ${someOf(reasons)}`))
+  if (changed && !isAccepted && !shown.some(isRefusal))
+    shown.unshift(...refuse(`only an admin may see why ${app} cannot be changed in this way`))
+  const consequences = [...new Map(shown.map(one => [`${one.kind} ${one.text}`, one])).values()]
+  return { consequences, mayChange, isRefused: shown.some(isRefusal) }
+}

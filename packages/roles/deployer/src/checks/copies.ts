@@ -1,0 +1,95 @@
+/**
+ * Checks the copies that `app restore --as` makes, and `--replace` refreshes. A file may have been applied to a copy,
+ * so it need not be isolated or admin-only any more. Pure.
+ */
+
+import {
+  accessIn, admitsStrangers, type Consequence, GUEST_KINDS, matchText, ROUTE, type RouteEntry, routeEntryOf,
+  volumeResourceName
+} from '@hivemind/contracts'
+import { listed } from '../lists.ts'
+import { withoutRoutes, withRoutesIn } from '../releases/consequences/access.ts'
+import { fileMiBOf } from '../releases/space/demands.ts'
+import { sizeText } from '../releases/space/fit.ts'
+import { backupAdminReasons } from '../restores/volumes.ts'
+import type { NamedSpec } from '../state/applications.ts'
+import { ingressesOf } from '../state/names.ts'
+import { isAdminOnly } from '../state/ownership.ts'
+import { isRestricted } from '../state/rights.ts'
+import { listOf } from '../state/snapshot.ts'
+import type { View } from '../view.ts'
+import type { Change, ChangeWith } from './change.ts'
+import { note, refuse, warn } from './check.ts'
+
+export function isolation ({ app, origin }: Change): Consequence[] {
+  return origin === 'copy' ? note(`${app} has no routes, no backups and no way out until a file is applied to it`) : []
+}
+
+export function sourceWithOtherRights ({ app, restore, snapshot }: ChangeWith<'restore'>): Consequence[] {
+  const { request: { name: source }, services, selection } = restore
+  const isDataClosed = isAdminOnly({ name: source, snapshot }) || backupAdminReasons(selection).length > 0
+  // Only its release counts: a copy that is admin-only for a leftover replica opens when that replica ends.
+  const isCopyClosed = services.some(isRestricted)
+  if (isDataClosed === isCopyClosed) return []
+  if (isCopyClosed) return warn('opens', `${app} is admin-only, but operators could write the data of ${source}`)
+  return refuse(`the data of ${source} is admin-only, but operators could read it in ${app}. Apply a file to ` +
+    `${app} that needs an admin too, or make a new copy`)
+}
+
+export function reachOfData (change: ChangeWith<'restore'>): Consequence[] {
+  const { app, restore: { request: { name: source }, services } } = change
+  const outgoing = services.filter(({ spec }) => spec.runtime?.hostNetwork || spec.networks.some(one => !one.internal))
+  const joined = services.flatMap(({ spec }) => spec.networks).flatMap(({ external }) => external?.name ?? [])
+  return warn('opens', [
+    ...listed(`everybody reaches the data of ${source} at these open routes`, openRoutes(change)),
+    ...listed(`these services have egress, so they can send mail or call APIs with the data of ${source}`,
+      outgoing.map(({ name }) => name)),
+    ...listed(`${app} also reaches other applications through these networks`, [...new Set(joined)])
+  ])
+}
+
+/** The rules of a route in the cluster override those that its file declares. */
+function openRoutes ({ app, application, restore, snapshot, caller }: ChangeWith<'restore'>): string[] {
+  const declared = withoutRoutes(restore.services, application?.app.ceded)
+    .flatMap(one => ingressesOf(app, one))
+    .filter(({ key, isPublic, auth, settings }) => {
+      const row = snapshot.routeWith(key)
+      return row === undefined ? isPublic && !auth && !settings?.allow : admitsStrangers(accessIn(row.definition))
+    })
+  const added = routesTo(app, restore.services, withRoutesIn(caller.scope, snapshot.view))
+    .filter(({ access }) => admitsStrangers(access))
+  return [...new Set([...declared.map(({ match }) => match), ...added].map(matchText))]
+}
+
+/** `route add` can lead further routes to the services of an application. */
+function routesTo (app: string, services: readonly NamedSpec[], { resources }: View): RouteEntry[] {
+  const targets = new Set(services.flatMap(one => ingressesOf(app, one)).map(({ offer }) => `service:${offer}`))
+  return resources
+    .filter(({ kind }) => kind === ROUTE.name)
+    .filter(({ definition }) => listOf<string>(definition['to']).some(to => targets.has(to)))
+    .map(({ definition }) => routeEntryOf(definition))
+}
+
+/**
+ * The disks that a restore replaces never expire, so a nightly refresh would fill its node. Nodes do not report the
+ * size of a kept disk, so that of the present volume stands in for it.
+ */
+export function keptParts ({ app, restore, snapshot, now }: ChangeWith<'restore'>): Consequence[] {
+  const volumes = restore.volumes.sourcesOf(restore.replaced, now).map(({ name, kept }) => {
+    const row = snapshot.find(GUEST_KINDS.guest, volumeResourceName(name))
+    return { name, ids: kept.map(({ id }) => id), mib: row === undefined ? 0 : fileMiBOf(row, snapshot) }
+  })
+  const sizes = volumes.filter(({ mib }) => mib > 0).map(({ name, mib }) => `${name} (${sizeText(mib)})`)
+  return [
+    ...note(`${app} keeps its release and its variables, and its migrations do not run again`),
+    ...note(listed('the present data stays for --undo, and takes its space until you run hivemind volume discard', sizes)),
+    ...warn('warning', volumes.flatMap(({ name, ids, mib }) => keptDiskLines(name, ids, mib)))
+  ]
+}
+
+function keptDiskLines (volume: string, ids: readonly string[], eachMiB: number): string[] {
+  const count = `${ids.length} kept ${ids.length === 1 ? 'disk' : 'disks'}`
+  const size = eachMiB > 0 ? `, with about ${sizeText(ids.length * eachMiB)}` : ''
+  const advice = 'To delete that earlier data, run hivemind volume discard ID for each of these'
+  return listed(`${volume} has ${count} already${size}. ${advice}`, ids)
+}

@@ -1,0 +1,136 @@
+/** Checks whether a change deletes data, ends its protection, or lets a service run on the wrong data. Pure. */
+
+import { type Consequence, GUEST_KINDS, isOpenRun } from '@hivemind/contracts'
+import { snapshotsProblem } from '../compat.ts'
+import { listed, someOf } from '../lists.ts'
+import { hiddenVolumeRefusals } from '../releases/checks.ts'
+import { lostFiles } from '../releases/consequences/lost-files.ts'
+import { projectChanges } from '../releases/consequences/other-project.ts'
+import { imageVolumeRefusals, sharedDatabaseRefusals } from '../releases/image-volumes.ts'
+import { dataFindings } from '../releases/lost-data.ts'
+import { endedBackupWarnings, ownMountsOf } from '../releases/protection.ts'
+import { VolumeIdentity } from '../releases/volume-identity.ts'
+import { allowsSnapshot } from '../rollout/services/snapshot-need.ts'
+import { type NamedSpec, ownValue, scaleMaxOf } from '../state/applications.ts'
+import { currentRelease, presentServices } from '../state/history.ts'
+import { volumeName, volumeResource } from '../state/names.ts'
+import { volumesAtRemoval } from '../state/preview-volumes.ts'
+import { copiesInTheWay, describeCopy, incompleteCopies } from '../state/stops.ts'
+import {
+  asRunning, type Change, type ChangeWith, growingServices, isOnlyShadow, runningCounts, type Service,
+  withCountInSpec
+} from './change.ts'
+import { announce, announceLoss, refuse, warn } from './check.ts'
+
+export function lostVolumes (change: Change): Consequence[] {
+  const { app, after, release, snapshot, now } = change
+  const services = release === undefined ? growingServices(change) : after.services
+  const { refusals, warnings } = dataFindings(app, services.map(withCountInSpec), snapshot, now)
+  // An unchanged file makes nothing worse, but whoever applies it expects its services to run.
+  if (release?.draft.changed === false) return warn('warning', [...refusals, ...warnings])
+  return [...refuse(refusals), ...warn('warning', warnings)]
+}
+
+/** The snapshot comes only with the rollout, and a newer database upgrades the files that it finds at once. */
+export function startBeforeSnapshot (change: Change): Consequence[] {
+  const { app, application, after, isForced, snapshot } = change
+  if (application === undefined || !after.awaitsFirstStart || isForced) return []
+  if (snapshotsProblem(snapshot.view) !== null) return []
+  const { wanted, startedEarly = [] } = application.app
+  const newcomers = growingServices(change).filter(({ name }) => !startedEarly.includes(name))
+  const unsaved = writtenVolumesOf(newcomers).filter(name => {
+    const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, { name }))
+    return row !== undefined && allowsSnapshot(row, snapshot)
+  })
+  if (unsaved.length === 0) return []
+  const names = someOf(unsaved.map(name => volumeName(app, name)))
+  return refuse(`this could change the data in ${names} before the snapshot of release ${wanted}. Add --force if you ` +
+    `have another copy of it, or start all services, which takes the snapshot first: hivemind app start ${app}`)
+}
+
+const writtenVolumesOf = (services: readonly NamedSpec[]): string[] =>
+  [...new Set(ownMountsOf(services).filter(({ readOnly }) => !readOnly).map(({ name }) => name))]
+
+/** No service starts on a volume that `app cp` has filled only in part. */
+export function incompleteFileCopies (change: Change): Consequence[] {
+  const { app, origin, release, isForced, snapshot } = change
+  const copies = copiesInTheWay(startingServices(change), snapshot.runsOf(app))
+  if (isForced) return warn('warning', copies.map(describeCopy))
+  return refuse(copies.map(run => {
+    const found = describeCopy(run)
+    if (origin !== 'start') return `${found}, and ${release ? 'this release' : 'this'} would start a service on its volume`
+    return `${found}: ${isOpenRun(run) ? 'wait for it' : 'repeat it from the same source'}, or add --force to start anyway`
+  }))
+}
+
+/** The services that get their first replica, or that a release changes or runs. */
+function startingServices (change: Change): readonly Service[] {
+  const { before, after, actions, release } = change
+  if (release === undefined) {
+    const counts = runningCounts(before)
+    return growingServices(change).filter(({ name }) => counts.get(name) === 0)
+  }
+  const touched = new Set(actions.filter(({ action }) => action !== 'keep').map(({ service }) => service))
+  return asRunning(after).filter(({ name, replicas }) => replicas > 0 && touched.has(name))
+}
+
+/** Two databases on one volume destroy it. Only a file may say that replicas can share one. */
+export function severalWriters (change: Change): Consequence[] {
+  const { application, release, inventory } = change
+  if (release?.draft.changed) {
+    const present = presentServices(application)
+    return refuse([...imageVolumeRefusals(release.draft), ...sharedDatabaseRefusals(release.draft, present, inventory)])
+  }
+  const declared = application?.releases.get(currentRelease(application.app))?.services ?? {}
+  return growingServices(change).flatMap(({ name, spec, replicas }) => {
+    if (replicas <= scaleMaxOf({ spec, replicas: ownValue(declared, name)?.replicas ?? 0 })) return []
+    if (spec.runtime?.global) return refuse(`${name} is global: 1 runs a replica on each eligible node, and 0 stops them all`)
+    if (spec.runtime?.networkOf !== undefined)
+      return refuse(`${name} shares a network namespace with another service, so it has one replica`)
+    return refuse(`the replicas of ${name} would write to the same volume; if they may, give it more than one in the file`)
+  })
+}
+
+export function volumesOfRemovedApplication ({ app, origin, snapshot }: Change): Consequence[] {
+  if (origin !== 'remove') return []
+  const { deleted, kept } = volumesAtRemoval(app, snapshot)
+  const copies = kept.length === 0 ? [] : incompleteCopies(snapshot.runsOf(app))
+  const forgotten = copies.map(run => `forgets that ${describeCopy(run)}, so the next apply starts on incomplete data`)
+  return [...announceLoss(listed(`the volumes of the preview ${app}`, deleted)), ...announce('unprotects', forgotten)]
+}
+
+export function filesOutsideVolumes (change: Change): Consequence[] {
+  if (isOnlyShadow(change)) return []
+  const { application, actions, inventory, snapshot } = change
+  return announceLoss(lostFiles(actions.filter(({ action }) => action !== 'keep'), application, inventory, snapshot))
+}
+
+export function endedBackups ({ before, after }: Change): Consequence[] {
+  return warn('unprotects', endedBackupWarnings(after.services, after.schedules, before.schedules))
+}
+
+export function hiddenVolumes ({ application, after }: Change): Consequence[] {
+  return refuse(hiddenVolumeRefusals(presentServices(application), after.services))
+}
+
+export const volumeIdentityOf = ({ app, application, snapshot }: Change): VolumeIdentity =>
+  new VolumeIdentity(app, presentServices(application), snapshot)
+
+export function emptyReplacements (change: ChangeWith<'release'>): Consequence[] {
+  const { after, release } = change
+  return refuse(volumeIdentityOf(change).refusals(after.services, release.request.safeguards))
+}
+
+export function movedVolumes (change: ChangeWith<'release'>): Consequence[] {
+  const { after, release } = change
+  return warn('unprotects', volumeIdentityOf(change).warnings(after.services, release.request.safeguards?.empty))
+}
+
+export function otherProject (change: ChangeWith<'release'>): Consequence[] {
+  if (isOnlyShadow(change)) return []
+  return announce('unprotects', projectChanges(change.release.request.project, change.application))
+}
+
+export function routesWithoutData ({ release }: ChangeWith<'release'>): Consequence[] {
+  return announce('unprotects', release.takeover.losses)
+}

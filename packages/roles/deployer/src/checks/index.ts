@@ -1,0 +1,125 @@
+/**
+ * The one list of checks, which `commitOrder` runs for every order. A check judges what a change makes worse, so an
+ * order that only takes away, such as `app stop`, passes on a full disk, over a quota and without a tunnel.
+ *
+ * A line holds for every order that its `except` does not name, unless it is about a part that only some orders have:
+ *
+ * - `ofRelease`: the release of `apply`, `rollback`, `restart`, `env` and `copy`; `ofNewRelease`, if it differs.
+ * - `ofRestore`: the volumes of `restore`; `ofRefresh`, if they go into a copy with `--replace`.
+ * - `ofRun`: the container of `run`, `trigger` and `cp`.
+ * - `ofVariables`: the values of `env set`.
+ *
+ * So `start`, `stop`, `scale`, `promote` and `remove` are checked by the lines that have no such word.
+ */
+import * as access from './access.ts'
+import { type Check, ofNewRelease, ofRefresh, ofRelease, ofRestore, ofRun, ofVariables } from './check.ts'
+import * as copies from './copies.ts'
+import * as dataLoss from './data-loss.ts'
+import * as interruptions from './interruptions.ts'
+import * as network from './network.ts'
+import * as notes from './notes.ts'
+import * as restores from './restores.ts'
+import * as rights from './rights.ts'
+import * as services from './services.ts'
+import * as space from './space.ts'
+import * as timing from './timing.ts'
+
+export const CHECKS: readonly Check[] = [
+  // Who may order it? These checks have no exceptions.
+  { run: rights.adminOnlyServices, shownTo: 'anybody' },
+  { run: rights.reservedName, shownTo: 'anybody' },
+  { run: rights.adminOnlyVolumes, shownTo: 'anybody' },
+  { run: rights.hostsAndGrantsOfToken, shownTo: 'anybody' },
+  { run: rights.partsPreparedByOperators, shownTo: 'admin' },
+  { run: ofRelease(rights.adminOnlyRoutes), shownTo: 'anybody' },
+  { run: ofRelease(rights.systemJournalTags), shownTo: 'anybody' },
+  { run: ofRestore(rights.adminOnlyBackup), shownTo: 'anybody' },
+  { run: ofRefresh(rights.adminOnlySource), shownTo: 'anybody' },
+  { run: ofRun(rights.networksOutsideToken), shownTo: 'anybody' },
+
+  // Is this the time for it?
+  { run: timing.removalUnderway, shownTo: 'anybody', except: ['remove'] }, // A removal may be repeated.
+  { run: timing.unreadableApplication, shownTo: 'anybody' },
+  { run: timing.restoreUnderway, shownTo: 'anybody' },
+  { run: timing.stopBeforeUpgrade, shownTo: 'anybody' },
+  { run: timing.stopDuringRollout, shownTo: 'anybody' },
+  { run: timing.startAheadOfRollout, shownTo: 'anybody' },
+  { run: ofRelease(timing.stoppedApplication), shownTo: 'anybody' },
+  { run: ofRelease(timing.jobsWithStoppedServices), shownTo: 'anybody' },
+  { run: ofRelease(timing.concurrentOrder), shownTo: 'anybody' },
+  { run: ofRestore(timing.restoreDuringRollout), shownTo: 'anybody' },
+  { run: ofRun(timing.stoppedJob), shownTo: 'anybody' },
+  { run: ofRun(timing.otherRuns), shownTo: 'anybody' },
+
+  // Does the data stay?
+  { run: ofNewRelease(dataLoss.movedVolumes), shownTo: 'anybody' },
+  // A copy gets its volumes after its release.
+  { run: dataLoss.lostVolumes, shownTo: 'may-change', except: ['copy'] },
+  { run: dataLoss.startBeforeSnapshot, shownTo: 'anybody' },
+  { run: dataLoss.incompleteFileCopies, shownTo: 'anybody' },
+  { run: dataLoss.severalWriters, shownTo: 'anybody' },
+  { run: dataLoss.volumesOfRemovedApplication, shownTo: 'anybody' },
+  { run: dataLoss.filesOutsideVolumes, shownTo: 'anybody' },
+  { run: dataLoss.endedBackups, shownTo: 'anybody' },
+  // A rollback must be able to return to the files that its release had.
+  { run: ofNewRelease(dataLoss.hiddenVolumes), shownTo: 'anybody', except: ['rollback'] },
+  { run: ofRelease(dataLoss.emptyReplacements), shownTo: 'anybody' },
+  { run: ofNewRelease(dataLoss.otherProject), shownTo: 'anybody' },
+  { run: ofNewRelease(dataLoss.routesWithoutData), shownTo: 'anybody' },
+  { run: ofRestore(restores.intactVolumes), shownTo: 'anybody' },
+  { run: ofRestore(restores.incompleteSet), shownTo: 'anybody' },
+  { run: ofRestore(restores.healthyVolumes), shownTo: 'anybody' },
+  { run: ofRestore(restores.newerData), shownTo: 'anybody' },
+  { run: ofRestore(restores.mixedBackups), shownTo: 'anybody' },
+
+  // Can its services run, and reach each other?
+  { run: services.missingImages, shownTo: 'anybody' },
+  { run: ofRelease(services.lostValues), shownTo: 'may-change' },
+  { run: ofNewRelease(services.invalidSchedules), shownTo: 'anybody' },
+  { run: ofNewRelease(services.impossibleShadow), shownTo: 'anybody' },
+  { run: ofRelease(services.untestedVersions), shownTo: 'anybody' },
+  { run: ofRelease(services.ineffectiveSettings), shownTo: 'anybody' },
+  { run: network.sharedNetworks, shownTo: 'anybody' },
+  { run: ofRelease(network.impossibleTakeover), shownTo: 'anybody' },
+  { run: network.takenHostsAndNames, shownTo: 'anybody' },
+  { run: network.missingTunnels, shownTo: 'anybody', except: ['start'] },
+  { run: ofNewRelease(network.lockedOutTokens), shownTo: 'anybody' },
+  { run: ofNewRelease(network.newNetworks), shownTo: 'anybody' },
+
+  // Is there room?
+  { run: space.replicaLimits, shownTo: 'anybody' },
+  { run: space.quotaOfToken, shownTo: 'anybody' },
+  // These orders repeat a release that has fitted before, and are the way out of trouble on a full node.
+  { run: space.freeDisk, shownTo: 'may-change', except: ['rollback', 'restart', 'env', 'copy', 'start'] },
+  { run: ofNewRelease(space.releaseLimits), shownTo: 'anybody' },
+  { run: ofVariables(space.variableLimits), shownTo: 'may-change' },
+
+  // Who gets in afterwards?
+  { run: access.volumesChangingHands, shownTo: 'admin' },
+  { run: ofRelease(access.routeRules), shownTo: 'accepted' },
+  { run: ofNewRelease(access.invalidUsers), shownTo: 'anybody' },
+  // These orders repeat stored hashes, which keep working.
+  { run: ofRelease(access.costlyHashes), shownTo: 'may-change', except: ['rollback', 'restart', 'copy'] },
+  // These orders name the users that they bring.
+  { run: ofNewRelease(access.returningUsers), shownTo: 'may-change', except: ['apply', 'env'] },
+  { run: ofRestore(access.backupWithOtherRights), shownTo: 'anybody' },
+  { run: ofRefresh(copies.reachOfData), shownTo: 'anybody' },
+  { run: ofRefresh(copies.sourceWithOtherRights), shownTo: 'anybody' },
+
+  // What stops serving?
+  { run: interruptions.abortedRollout, shownTo: 'anybody' },
+  { run: interruptions.replacedReplicas, shownTo: 'anybody' },
+  { run: interruptions.stoppedDependencies, shownTo: 'anybody' },
+  { run: interruptions.endedJobs, shownTo: 'anybody' },
+  { run: ofNewRelease(interruptions.removedServices), shownTo: 'anybody' },
+
+  // What else is worth knowing? Advice about a file is of no use for a copy, which has none.
+  { run: ofRelease(notes.aboutTerms), shownTo: 'anybody', except: ['copy'] },
+  { run: ofRelease(notes.aboutSchedules), shownTo: 'anybody', except: ['copy'] },
+  { run: ofRelease(notes.aboutServices), shownTo: 'anybody', except: ['copy'] },
+  { run: ofRelease(copies.isolation), shownTo: 'anybody' },
+  { run: notes.aboutFewerReplicas, shownTo: 'anybody' },
+  { run: notes.aboutLeftovers, shownTo: 'anybody' },
+  { run: ofRestore(restores.untouchedParts), shownTo: 'anybody' },
+  { run: ofRefresh(copies.keptParts), shownTo: 'anybody' }
+]

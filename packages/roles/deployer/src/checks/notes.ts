@@ -1,0 +1,73 @@
+/** The checks that find nothing wrong, but tell what the reader of a plan may not expect. Pure. */
+
+import type { Consequence } from '@hivemind/contracts'
+import { snapshotNotes } from '../compat.ts'
+import { listed, someOf } from '../lists.ts'
+import { imageVolumeNotes, notesOf, scaleNotes, shadowNotes } from '../releases/notes.ts'
+import { backupNotes, standbyNotes } from '../releases/protection.ts'
+import { presentServices } from '../state/history.ts'
+import { volumesAtRemoval } from '../state/preview-volumes.ts'
+import type { Snapshot } from '../state/snapshot.ts'
+import { namesIn, setsOf } from '../state/variable-sets.ts'
+import type { Change, ChangeWith } from './change.ts'
+import { note } from './check.ts'
+import { volumeIdentityOf } from './data-loss.ts'
+import { sharedNetworksOf } from './network.ts'
+
+/** What a release gets that its file does not say. */
+export function aboutTerms ({ app, release, inventory, snapshot }: ChangeWith<'release'>): Consequence[] {
+  const { request: { shadow, preview }, draft, completion } = release
+  const lines = imageVolumeNotes(draft, inventory)
+  if (shadow !== undefined && draft.changed) lines.push(...shadowNotes(shadow, draft))
+  if (preview !== undefined) lines.push(...previewNotes(app, preview.expiresAt, snapshot))
+  return note([...lines, ...completion.addedLimits])
+}
+
+function previewNotes (app: string, expiresAt: number, snapshot: Snapshot): string[] {
+  const { kept } = volumesAtRemoval(app, snapshot)
+  const variables = namesIn(setsOf(app, undefined, snapshot.view.resources).current)
+  return [
+    `${app} is a preview, without backups or standbys. Unless it is applied again, it is removed at ` +
+    `${new Date(expiresAt).toISOString()}, and the volumes that it has created are deleted`,
+    ...listed('these volumes will stay, because they are older or others use them', kept),
+    ...listed('these stored variables will end with it', variables)
+  ]
+}
+
+export function aboutSchedules (change: ChangeWith<'release'>): Consequence[] {
+  const { app, application, before: { schedules }, release: { request, draft }, snapshot: { view } } = change
+  const isPreview = (request.preview ?? application?.app.preview) !== undefined
+  const lines = isPreview ? [] : backupNotes(draft.services, draft.schedules, presentServices(application), schedules)
+  lines.push(...standbyNotes(app, draft.services, request.schedules.standbys, schedules.standbys, view))
+  if (draft.changed) lines.push(...snapshotNotes(schedules.backups, view))
+  return note(lines)
+}
+
+export function aboutServices (change: ChangeWith<'release'>): Consequence[] {
+  const { application, release: { request, draft, takeover, variables }, snapshot } = change
+  const { safeguards = { volumeAliases: {}, empty: [] }, canaryPercent, origin } = request
+  return note([
+    ...takeover.notes,
+    ...sharedNetworksOf(change).notes(draft.services),
+    ...volumeIdentityOf(change).notes(draft.services, safeguards),
+    ...notesOf(draft, application, snapshot, canaryPercent !== undefined, origin),
+    ...variables.notes
+  ])
+}
+
+export function aboutFewerReplicas ({ before, after }: Change): Consequence[] {
+  return note(scaleNotes(before.services, new Map(after.services.map(({ name, replicas }) => [name, replicas]))))
+}
+
+export function aboutLeftovers ({ app, application, origin, snapshot }: Change): Consequence[] {
+  if (origin !== 'remove') return []
+  const { deleted, kept } = volumesAtRemoval(app, snapshot)
+  const lines = listed('it is a preview, so these volumes are deleted with it', deleted)
+  if (kept.length > 0) {
+    lines.push(`these volumes keep their data, and the next apply of ${app} uses them again: ${someOf(kept)}`)
+    lines.push('to delete one: hivemind volume remove NAME')
+  }
+  const variables = namesIn(setsOf(app, application?.app, snapshot.view.resources).current)
+  const fate = application?.app.preview === undefined ? `stay until hivemind app env unset ${app} NAME` : 'end with it'
+  return note([...lines, ...listed(`these stored variables ${fate}`, variables)])
+}

@@ -1,0 +1,88 @@
+/** Checks whether a change fits: on the disks, into the quota of a token, and within the limits of the log. Pure. */
+
+import { isDeepStrictEqual } from 'node:util'
+import { APPLICATION_LIMITS, type Consequence, exposuresOf, partIn, VARIABLE_LIMITS } from '@hivemind/contracts'
+import { coversApp } from '@hivemind/role'
+import { VARIABLE_SET } from '../kinds.ts'
+import { exposureRefusals, fitsDefinition, scaleRefusals, sizeRefusals } from '../releases/checks.ts'
+import { releaseQuotaRefusals, runRefusals, scopedScaleRefusals } from '../releases/scope/admission.ts'
+import { quotaRefusals, withDefaultLimits } from '../releases/scope/quota.ts'
+import { APPLICATIONS_MAX, budgetRefusals, networkShareRefusals } from '../releases/scope/shares.ts'
+import { diskRefusals, scaleDiskRefusals } from '../releases/space/fit.ts'
+import type { ServiceVersion } from '../state/applications.ts'
+import { volumeName } from '../state/names.ts'
+import { namesIn, setsIn } from '../state/variable-sets.ts'
+import {
+  asRunning, type Change, type ChangeWith, growingServices, type ProposedRestore, runningCounts, writesRelease
+} from './change.ts'
+import { refuse } from './check.ts'
+
+/** Names with variables that were never applied. A deployer's token counts only those that it covers. */
+const UNDEPLOYED_MAX = { scoped: 32, others: APPLICATIONS_MAX } as const
+
+const changesScale = ({ before, after }: Change): boolean => !isDeepStrictEqual(before.scale, after.scale)
+
+export function replicaLimits (change: Change): Consequence[] {
+  if (!writesRelease(change) && !changesScale(change)) return []
+  return refuse(scaleRefusals(change.after.services, change.after.scale))
+}
+
+/** A stopped service keeps its share of the quota, so a start needs none. */
+export function quotaOfToken (change: Change): Consequence[] {
+  const { app, origin, after, run, restore, snapshot, caller: { scope } } = change
+  if (scope === undefined) return []
+  if (run !== undefined) return refuse(runRefusals(scope, run.record, run.service, snapshot))
+  if (restore?.request.replace)
+    return refuse(quotaRefusals(scope, app, [restore.services, withSizesOfSource(restore)], snapshot))
+  if (origin === 'env') {
+    // This order adds no limits, so it is judged by those that the same file would get from `apply`.
+    const services = withDefaultLimits(app, after.services, after.services, snapshot)
+    return refuse(releaseQuotaRefusals(scope, app, services, after.scale, snapshot))
+  }
+  if (writesRelease(change)) return refuse(releaseQuotaRefusals(scope, app, after.services, after.scale, snapshot))
+  return changesScale(change) ? refuse(scopedScaleRefusals(scope, app, after.scale, snapshot)) : []
+}
+
+/** A new volume is at least as large as that of the source, whatever the file of the copy says. */
+function withSizesOfSource ({ request, services, selection }: ProposedRestore): ServiceVersion[] {
+  const sizes = new Map(selection.volumes.map(({ shown: { name }, backup }) =>
+    [name, partIn(backup, volumeName(request.name, name))?.sizeMiB]))
+  return services.map(one => {
+    const volumes = one.spec.volumes.map(mount => ({ ...mount, sizeMiB: sizes.get(mount.name) ?? mount.sizeMiB }))
+    return { ...one, spec: { ...one.spec, volumes } }
+  })
+}
+
+export function freeDisk (change: Change): Consequence[] {
+  const { application, before, after, release, snapshot, caller } = change
+  if (release !== undefined) return refuse(diskRefusals(release.request, release.draft, caller.scope, snapshot))
+  if (application === undefined || growingServices(change).length === 0) return []
+  return refuse(scaleDiskRefusals(application, asRunning(before), runningCounts(after), snapshot))
+}
+
+export function releaseLimits (change: ChangeWith<'release'>): Consequence[] {
+  const { app, after, release, inventory, snapshot, caller } = change
+  return refuse([
+    ...networkShareRefusals(app, after.services, release.request.shadow !== undefined, snapshot, caller),
+    ...exposureRefusals(exposuresOf(after.services)),
+    ...sizeRefusals(release.record, release.revisions, inventory, caller)
+  ])
+}
+
+export function variableLimits ({ app, variables, inventory, caller }: ChangeWith<'variables'>): Consequence[] {
+  const { privateBytesMax } = APPLICATION_LIMITS
+  if (variables.secretBytes > privateBytesMax)
+    return refuse(`its stored variables would take more than ${privateBytesMax} bytes`)
+  const fits = fitsDefinition({ ...variables, release: Number.MAX_SAFE_INTEGER })
+  if (!fits || namesIn(variables).length > VARIABLE_LIMITS.countMax)
+    return refuse('it would have too many stored variables: unset some')
+
+  const undeployed = [...setsIn(inventory.rows(VARIABLE_SET.name)).keys()]
+    .filter(name => !inventory.applications.has(name) && coversApp(caller.scope, name))
+  const isOneMore = !inventory.applications.has(app) && !undeployed.includes(app)
+  if (isOneMore && undeployed.length >= UNDEPLOYED_MAX[caller.scope === undefined ? 'others' : 'scoped']) {
+    return refuse(`${undeployed.length} names have variables but no application: apply ${app} first, or unset those ` +
+      `of another, which an operator finds with hivemind resource list ${VARIABLE_SET.name}`)
+  }
+  return refuse(budgetRefusals([], [variables], inventory, caller))
+}

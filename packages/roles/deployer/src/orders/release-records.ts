@@ -1,0 +1,105 @@
+/** What a new release puts into the log, and the order of those writes. */
+
+import { randomBytes } from 'node:crypto'
+import { RELEASE_REASONS } from '@hivemind/contracts'
+import type { Caller, RoleFact } from '@hivemind/role'
+import { inBatches, writeAll } from '../batches.ts'
+import type { Change, ChangeWith, ProposedRelease } from '../checks/change.ts'
+import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
+import { fittedRelease, nextNumber } from '../releases/checks.ts'
+import { withStops } from '../releases/consequences/stopped-services.ts'
+import type { Application } from '../state/applications.ts'
+import { scopeTags } from '../state/disk-groups.ts'
+import { pastAfter } from '../state/history.ts'
+import { changeApp, type OrderContext, withNextVersion } from './order.ts'
+import { SecretNames } from './private-parts.ts'
+
+/** The log has the whole reason. */
+const MESSAGE_MAX = 200
+
+type Records = Pick<ProposedRelease, 'record' | 'revisions' | 'secrets'>
+type Drafted = Omit<ProposedRelease, keyof Records>
+
+export function recordsOf (drafted: Drafted, { app, application, inventory, caller }: Change): Records {
+  const { draft, parts } = drafted
+  const number = draft.changed || application === undefined ? nextNumber(app, inventory) : application.app.wanted
+  const names = new SecretNames(parts)
+  const revisions = draft.services
+    .filter(({ keeps }) => keeps === undefined)
+    .map(one => ({ app, service: one.name, number, spec: one.spec, images: one.images, ...names.of(one.private) }))
+  return { record: releaseRecord(drafted, number, caller), revisions, secrets: names.added }
+}
+
+function releaseRecord ({ request, draft, variables, takeover }: Drafted, number: number, caller: Caller): Release {
+  const { app, origin, at, restores, commit, places } = request
+  const { backups, standbys } = draft.schedules
+  const services = Object.fromEntries(draft.services.map(({ name, keeps = number, replicas }) =>
+    [name, { revision: keeps, replicas }]))
+  const record: Release = { app, number, origin, at, author: caller.author, services, variables: request.variables }
+  if (restores !== undefined) record.restores = restores
+  if (commit !== undefined) record.commit = commit
+  if (places !== undefined) record.places = places
+  if (caller.reason) record.message = caller.reason.slice(0, MESSAGE_MAX).toWellFormed()
+  if (Object.keys(backups).length > 0) record.backups = backups
+  if (Object.keys(standbys).length > 0) record.standbys = standbys
+  return fittedRelease({ ...record, ...variables.fields, ...takeover.fields })
+}
+
+/** What an application keeps beyond the release that has brought it. */
+function marksOf ({ request: { preview, copyOf }, completion }: ProposedRelease): Partial<App> {
+  const marks: Partial<App> = {}
+  if (preview !== undefined) marks.preview = preview
+  if (copyOf !== undefined) marks.copyOf = copyOf
+  if (completion.isLimited) marks.limited = true
+  return marks
+}
+
+/** The application once it wants this release. @param before - undefined for a new application */
+export function appWith (release: ProposedRelease, before: App | undefined): App {
+  const { record, draft: { scale }, stops } = release
+  const app = before === undefined
+    ? { version: 1, wanted: record.number, serving: 0, scale, past: [] }
+    : succeededBy(release, before)
+  return withStops({ ...app, ...marksOf(release) }, stops)
+}
+
+function succeededBy ({ request: { canaryPercent, shadow }, record, draft }: ProposedRelease, before: App): App {
+  const { canaryPercent: _ended, shadow: _over, ...kept } = before
+  const app: App = { ...kept, version: before.version + 1, wanted: record.number, past: pastAfter(before) }
+  if (canaryPercent !== undefined && before.serving > 0) app.canaryPercent = canaryPercent
+  if (shadow === undefined) return { ...app, scale: draft.scale }
+  // The release that serves keeps its replicas during a shadow.
+  const unscaled = Object.keys(before.scale).filter(name => !Object.hasOwn(draft.scale, name))
+  return { ...app, shadow: { ...shadow, unscaled } }
+}
+
+const created = (kind: string, name: string, definition: Revision | Release): RoleFact => ({
+  type: 'resource-created',
+  body: { id: `R${randomBytes(8).toString('hex')}`, kind, name, definition, tags: {}, parent: '', keys: [] }
+})
+
+/**
+ * Only the last write, that of the application, has an effect. If it never comes, the pruner removes the others. A
+ * revision is written before its secret, because a role cannot list secrets and would not find an orphan. The release
+ * comes after both, so that it is always complete, and before the secret of its templates.
+ */
+export async function writeRelease (change: ChangeWith<'release'>, context: OrderContext): Promise<void> {
+  const { application, release } = change
+  const { draft, record, revisions, secrets, variables } = release
+  if (application !== undefined && !draft.changed) return await moveCanary(release, application, context)
+
+  await writeAll(context, revisions.map(revision => created(REVISION.name, revisionName(revision), revision)))
+  await inBatches([...secrets], async ([name, text]) => await context.writeSecret(name, text))
+  const cause = await context.propose(created(RELEASE.name, releaseName(record), record))
+  await variables.write(record.number, context)
+
+  const grounds = { cause, reason: RELEASE_REASONS.order.write(record.number, record.origin) }
+  if (application !== undefined) return await changeApp(application, app => appWith(release, app), context, grounds)
+  const tags = scopeTags(context.caller.scope)
+  await context.resources.create(APP.name, record.app, { definition: appWith(release, undefined), tags }, grounds)
+}
+
+async function moveCanary (release: ProposedRelease, application: Application, context: OrderContext): Promise<void> {
+  const { canaryPercent } = release.request
+  await changeApp(application, app => ({ ...withNextVersion(app), ...marksOf(release), canaryPercent }), context)
+}
