@@ -17,7 +17,7 @@ interface Situation extends Surroundings {
 }
 
 const CASES: ReadonlyArray<readonly [title: string, Situation, listensOn: string]> = [
-  ['shuns its own bridge, even with a route to a peer', { has: { [BRIDGE]: '10.208.0.2' }, peers: ['10.208.0.3'] }, OLD],
+  ['shuns its bridge, even with a route to a peer', { has: { [BRIDGE]: '10.208.0.2' }, peers: ['10.208.0.3'] }, OLD],
   ['shuns a device that leads to no peer', { has: { docker0: '172.17.0.1' }, peers: ['10.0.0.6', 'b.test'] }, OLD],
   ['ignores a peer at an address of this machine', { has: { docker0: '172.17.0.1' }, peers: ['172.17.0.1'] }, OLD],
   ['shuns a floating address', { has: { eth0: '10.0.0.100' }, floating: ['10.0.0.100'] }, OLD],
@@ -31,7 +31,7 @@ const CASES: ReadonlyArray<readonly [title: string, Situation, listensOn: string
   ['moves to a route to a peer', { has: { docker0: '172.17.0.1', eth1: '10.1.0.5' }, peers: ['10.1.0.6'] }, '10.1.0.5'],
   ['moves within its subnet', { has: { docker0: '172.17.0.1', eth1: '10.0.0.9' } }, '10.0.0.9'],
   ['abandons a stored address on its bridge', { has: { [BRIDGE]: '10.208.0.2', eth0: OLD }, known: '10.208.0.2' }, OLD],
-  ['does not wait for the address of its router', { has: { eth0: '10.1.0.5' }, advertise: [`${OLD}:7400`] }, '10.1.0.5'],
+  ['does not await the address of its router', { has: { eth0: '10.1.0.5' }, advertise: [`${OLD}:7400`] }, '10.1.0.5'],
   ['waits for its device behind a router',
     { has: { docker0: '172.17.0.1' }, device: 'eth0', known: 'a.test', advertise: ['a.test:7400'] }, '127.0.0.1']
 ]

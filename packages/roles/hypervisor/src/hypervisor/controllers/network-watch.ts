@@ -13,6 +13,7 @@ import { contains as covers } from '../../shared/subnet.ts'
 import type { LookupSources } from '../guests/lookup.ts'
 import type { NodeNetworks } from '../networks/node-networks.ts'
 import type { LocalNetwork } from '../networks/plan.ts'
+import { foreignRoutes, type Route, routesOf } from '../networks/routes.ts'
 import { Drops } from '../networks/watch/drops.ts'
 import { Echo } from '../networks/watch/echo.ts'
 import { type NetworkEvent, networkMonitors } from '../networks/watch/events.ts'
@@ -20,7 +21,6 @@ import { type BrokenPath, PATHS_PER_ROUND, type Path, PathProbes } from '../netw
 import {
   firewallProblem, foreignRouteProblem, ipv6Problem, repairProblem, tunnelProblems
 } from '../networks/watch/problems.ts'
-import { foreignRoutes, type Route, routesOf } from '../networks/watch/routes.ts'
 
 export const WATCH_MS = 5_000
 /** Events come in bursts. The pause limits the work if another program keeps undoing our repairs. */

@@ -7,7 +7,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { type ProgramError, run as runProgram } from '@hivemind/system'
 import * as z from 'zod'
 import { numberOf } from '../../shared/subnet.ts'
-import { routesOf } from './watch/routes.ts'
+import { routesOf } from './routes.ts'
 
 const linkList = z.array(z.looseObject({
   ifindex: z.int(), ifname: z.string(), mtu: z.int(), address: z.string().optional(), master: z.string().optional(),

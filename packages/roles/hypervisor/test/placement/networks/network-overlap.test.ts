@@ -1,6 +1,6 @@
 import t from 'tap'
 import { overlapProblem } from '../../../src/hypervisor/networks/plan.ts'
-import { routedSubnets } from '../../../src/hypervisor/networks/watch/routes.ts'
+import { routedSubnets } from '../../../src/hypervisor/networks/routes.ts'
 import { parseSubnet } from '../../../src/shared/subnet.ts'
 import { Cluster } from '../placement-cluster.ts'
 

@@ -4,11 +4,11 @@ import type { Problem } from '@hivemind/role'
 import { VXLAN_PORT } from '../../../shared/exposure.ts'
 import { problem } from '../../problem-types/index.ts'
 import { TUNNELED_VXLAN_HEADER, VXLAN_HEADER } from '../plan.ts'
+import type { Route } from '../routes.ts'
 import { WIREGUARD_HEADER } from '../tunnel/device.ts'
 import { WIREGUARD_PORT } from '../tunnel/peers.ts'
 import type { Flow } from './drops.ts'
 import type { BrokenPath } from './paths.ts'
-import type { Route } from './routes.ts'
 
 export interface PathEnd {
   readonly name: string

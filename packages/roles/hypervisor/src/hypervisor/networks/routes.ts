@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { endianness } from 'node:os'
 import { NODE_ROUTES_MAX } from '@hivemind/contracts'
-import { addressOf, overlaps, type Subnet } from '../../../shared/subnet.ts'
-import { isManagedDevice } from '../names.ts'
+import { addressOf, overlaps, type Subnet } from './../../shared/subnet.ts'
+import { isManagedDevice } from './names.ts'
 
 /** `text` is the route as ip(8) takes it. */
 export interface Route extends Subnet { readonly device: string, readonly text: string }
