@@ -162,7 +162,7 @@ export const TIMES = {
   /** A leader whose disk hangs steps down. A busy disk may take half a second for a sync. */
   diskTimeoutTicks: ticks(75),
   /**
-   * Minimum interval of messages that only carry a new commit index. After a single write followers learn it at once;
+   * Minimum interval of messages that only carry a new commit index. With sparse writes followers learn it at once;
    * in a stream of writes it travels with the next append.
    */
   commitTicks: ticks(1),

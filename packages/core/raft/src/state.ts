@@ -79,6 +79,8 @@ export interface RaftTimes {
    * commit is announced at once.
    */
   readonly commitTicks?: Ticks
+  /** Up to this rate of committed entries, `commitTicks` does not apply. Default: it always applies. */
+  readonly sparseEntriesPerTick?: number
 }
 
 /** The part of the log that is in memory. */
@@ -153,6 +155,8 @@ export interface LeaderState {
   replyDelay: number
   /** Payload bytes of uncommitted entries. */
   pendingBytes: number
+  /** The tick, with a fraction, until which past commits count; see replication/commit-rate.ts. */
+  commitsDrainAt: number
   readonly reads: PendingReads
   transfer: Transfer | null
   /** Number of transfers started in this term. */

@@ -7,6 +7,9 @@ const IDLE_HEARTBEATS = {
   idleAfterTicks: TIMES.idleAfterTicks
 } as const
 
+/** 250 entries a second at the default tick. Above that, the next append brings the commit index within 4 ms. */
+const SPARSE_ENTRIES_PER_TICK = 5
+
 /** A leader lease lasts half as long as followers refuse other candidates, so one clock may run twice as fast. */
 export const raftTimes = (leaseReads: boolean): RaftTimes => ({
   heartbeatTicks: TIMES.heartbeatTicks,
@@ -14,6 +17,7 @@ export const raftTimes = (leaseReads: boolean): RaftTimes => ({
   quorumTimeoutTicks: TIMES.quorumTimeoutTicks,
   diskTimeoutTicks: TIMES.diskTimeoutTicks,
   commitTicks: TIMES.commitTicks,
+  sparseEntriesPerTick: SPARSE_ENTRIES_PER_TICK,
   slackTicksMax: TIMES.slackTicksMax,
   // An idle leader gets too few answers for a lease.
   ...(leaseReads ? {} : IDLE_HEARTBEATS),

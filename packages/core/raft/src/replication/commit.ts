@@ -3,8 +3,8 @@
  *
  * Pure.
  *
- * Followers learn it with the next append or heartbeat. A message for each commit would double the messages of a
- * write; the cost is that a follower may apply the last write of a burst one tick later.
+ * While writes are sparse, followers learn it at once. In a stream they learn it with the next append, because a
+ * message for each commit would double the messages of a write. They may then apply the last write one tick later.
  */
 import { type Index, index, invariant } from '@hivemind/base'
 import { configurationOf, lastIndexOf, sliceOf, termIn } from '../log.ts'
@@ -13,6 +13,7 @@ import { quorumIndex } from '../membership/quorum.ts'
 import { type Ready, send } from '../ready.ts'
 import { becomeFollower } from '../role.ts'
 import type { LeaderState, Raft } from '../state.ts'
+import { countCommitted } from './commit-rate.ts'
 import { bestTransferTarget } from './leadership-transfer.ts'
 import { startReadRound } from './read-index.ts'
 import { broadcastHeartbeat, laneOf, sendCommitIndex } from './sender.ts'
@@ -29,6 +30,7 @@ export function moveCommit (raft: Raft, to: Index): void {
   invariant(to <= lastIndexOf(raft.log), 'only entries in the log can be committed')
   if (raft.leaderState !== null) {
     for (const entry of sliceOf(raft.log, raft.commit, to)) raft.leaderState.pendingBytes -= entry.payload.length
+    countCommitted(raft, raft.leaderState, to - raft.commit)
   }
   raft.commit = to
 }

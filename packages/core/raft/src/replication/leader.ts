@@ -41,6 +41,7 @@ export function becomeLeader (raft: Raft, ready: Ready): void {
     diskStallTicks: ticks(0),
     replyDelay: 0,
     pendingBytes,
+    commitsDrainAt: 0,
     reads: { context: 0, round: null, waiting: [] },
     transfer: null,
     transfers: 0

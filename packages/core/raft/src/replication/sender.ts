@@ -8,6 +8,7 @@ import { index, LIMITS, type NodeId } from '@hivemind/base'
 import { batchAfter, lastIndexOf, termIn } from '../log.ts'
 import { type Ready, send } from '../ready.ts'
 import type { Entry, LeaderState, Progress, Raft } from '../state.ts'
+import { areWritesSparse } from './commit-rate.ts'
 import { endIdle, nextHeartbeatTicks } from './heartbeat-interval.ts'
 import { leaseRequest } from './leader-lease.ts'
 import { awaitSnapshot, maySend, recordSent } from './progress.ts'
@@ -107,12 +108,14 @@ export function broadcastAppends (raft: Raft, ready: Ready, leaderState: LeaderS
 /**
  * Send the new commit index to members without an append in flight; to the others the next append brings it. Under a
  * stream of writes a heartbeat for each commit would be half of all messages, so `commitTicks` limits them: the next
- * append or a later tick brings the commit index then.
+ * append or a later tick brings the commit index then. Sparse writes are exempt, because readers on the members would
+ * wait long for that append, and then for its write to disk.
  */
 export function sendCommitIndex (raft: Raft, ready: Ready, leaderState: LeaderState): void {
+  const intervalTicks = areWritesSparse(raft, leaderState) ? 0 : raft.times.commitTicks ?? 0
   for (const [to, progress] of leaderState.progress) {
     const elapsed = leaderState.ticks - progress.commitSentAt
-    if (!needsCommitIndex(raft, progress) || elapsed < (raft.times.commitTicks ?? 0)) continue
+    if (!needsCommitIndex(raft, progress) || elapsed < intervalTicks) continue
     progress.commitSentAt = leaderState.ticks
     sendHeartbeat(raft, ready, leaderState, to, progress)
   }
