@@ -41,6 +41,19 @@ function concernsConsumers ({ type, body }: Content): boolean {
   return Array.isArray(enables) && enables.some(role => Object(role).consumes !== undefined)
 }
 
+/** Whether an entry has a field for the failover of tasks, which members of 0.1.5 would ignore. */
+function concernsTaskFailover ({ type, body }: Content): boolean {
+  switch (type) {
+    case 'task-begun': return Object(body).once !== undefined
+    case 'task-cancelled': return Object(body).lost !== undefined
+    case 'task-retried':
+    case 'cron-ticked': return Object(body).any !== undefined
+    default: return false
+  }
+}
+
+const TASK_FAILOVER: Addition = { name: 'the failover of tasks', since: '0.1.6', isIn: concernsTaskFailover }
+
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
   readonly name: string
@@ -63,7 +76,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'a role that protects kinds, or has actions for admins', since: '0.1.2', isIn: declaresRights },
   { name: 'choosing who may use hivemind-lite', since: '0.1.3', isIn: changesSetting('lite.access') },
   { name: 'shutting out absent nodes', since: '0.1.4', isIn: concernsShutOut },
-  { name: 'a role that consumes events', since: '0.1.6', isIn: concernsConsumers }
+  { name: 'a role that consumes events', since: '0.1.6', isIn: concernsConsumers },
+  TASK_FAILOVER
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */
@@ -76,6 +90,8 @@ const namesBehind = ({ members }: Members, since: string): string[] =>
 
 /** Whether no member runs an older release. */
 export const everyoneRuns = (control: Members, release: string): boolean => namesBehind(control, release).length === 0
+
+export const supportsTaskFailover = (control: Members): boolean => everyoneRuns(control, TASK_FAILOVER.since)
 
 export const heldBack = (control: Members, additions = ADDITIONS): readonly HeldBack[] => additions
   .map(({ name, since }) => ({ name, since, behind: namesBehind(control, since) }))

@@ -77,10 +77,11 @@ export type * from './state.ts'
 export { isUnreachable } from './state.ts'
 export { recomputeHash, recordCount } from './state-hash.ts'
 export { step } from './step.ts'
+export { beginsOnce, chooseTargets, isRepeatable, tickFollowsRole } from './tasks/failover.ts'
 export {
   blocksQueue, isNext, openTargets, type RunnableTask, rowKey, type TaskAssignments, type TaskTables, taskAssignments
 } from './tasks/queue-order.ts'
-export { selectHolders } from './tasks/tasks.ts'
+export { canRetryTask, isLeftBehind, isLostTask, selectHolders } from './tasks/tasks.ts'
 export { readEntry, validate } from './validation.ts'
 export {
   checkAsker, checkRemoteAsker, checkVoterOnly, checkWriter, limitsMembers, mayHold, mayInherit

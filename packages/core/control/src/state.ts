@@ -401,6 +401,8 @@ export interface LedgerRow {
   /** The member of the last attempt; empty before the first. */
   readonly member: NodeId | ''
   readonly fence: Index
+  /** Since 0.1.6: the last attempt is not repeated if it is interrupted. */
+  readonly once?: true
   readonly result: unknown
   readonly problem: string
   readonly beganAt: WallMs

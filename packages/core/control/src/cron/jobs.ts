@@ -100,7 +100,7 @@ function addTickTask (
   if (open !== undefined && !job.overlaps) return { task: '', note: `${open.task} is not over yet` }
   const task = resolveJobTask(control, job)
   if (task === null) return { task: '', note: `no holder of ${job.task.role} has the tags ${job.task.selector}` }
-  const body = { ...task, id: tickTaskId(job.id, entry.body.scheduled) }
+  const body = { ...task, any: entry.body.any ?? task.any, id: tickTaskId(job.id, entry.body.scheduled) }
   const error = checkTaskAdded(control, body)
   if (error !== null) return { task: '', note: `${error.code}: ${error.message}`.slice(0, 256) }
   applyTaskAdded(control, { ...entry, type: 'task-added', body, cause: `cron ${job.id}` }, index)

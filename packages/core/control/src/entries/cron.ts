@@ -43,5 +43,7 @@ export interface CronBodies {
     readonly after: WallMs
     readonly missed: number
     readonly run: boolean
+    /** Since 0.1.6: the task is for any one holder, although the job does not say so. */
+    readonly any?: true
   }
 }

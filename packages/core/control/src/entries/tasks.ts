@@ -47,6 +47,8 @@ export interface TaskBodies {
     readonly member: NodeId
     /** The fencing token with which the member holds the role. */
     readonly fence: Index
+    /** Since 0.1.6: if the attempt is interrupted, the task fails at this target, whatever becomes of the role. */
+    readonly once?: true
   }
   /** An attempt has ended. `interrupted`: its outcome is unknown. */
   'task-reported': {
@@ -60,9 +62,17 @@ export interface TaskBodies {
     /** Why it failed; otherwise empty. */
     readonly problem: string
   }
-  'task-cancelled': { readonly task: string }
+  'task-cancelled': {
+    readonly task: string
+    /** Since 0.1.6: also give up a task that has ended without a result. */
+    readonly lost?: true
+  }
   /** Repeat a finished task at all targets where it was not done. */
-  'task-retried': { readonly task: string }
+  'task-retried': {
+    readonly task: string
+    /** Since 0.1.6: if its role has one holder and has left the target, the task follows the role from now on. */
+    readonly any?: true
+  }
   /** Drop tasks that ended at or before an index. */
   'tasks-forgotten': { readonly through: Index }
 }

@@ -37,11 +37,12 @@ export function checkTaskBegun (control: Control, body: EntryBodies['task-begun'
 export function applyTaskBegun (
   control: Control, { body, at }: EnvelopeOf<'task-begun'>, index: Index
 ): readonly Change[] {
-  const { task, target, attempt, member, fence } = body
+  const { task, target, attempt, member, fence, once } = body
   const id = rowKey(task, target)
   const { tries = 0 } = control.ledger.get(id) ?? {}
   put(control, 'ledger', id, {
-    id, task, target, state: 'begun', attempt, tries, member, fence, result: null, problem: '', beganAt: at, index, at
+    id, task, target, state: 'begun', attempt, tries, member, fence, result: null, problem: '', beganAt: at, index, at,
+    ...once && { once }
   })
   return []
 }
@@ -76,9 +77,10 @@ export function applyTaskReported (
 }
 
 function isGivenUp (
-  control: Control, { role, action, triesMax }: Task, { attempt, tries }: LedgerRow, outcome: 'failed' | 'interrupted'
+  control: Control, { role, action, triesMax }: Task, { attempt, tries, once }: LedgerRow,
+  outcome: 'failed' | 'interrupted'
 ): boolean {
   if (outcome === 'failed') return tries >= triesMax
   const declared = control.roles.get(role)?.actions?.find(({ name }) => name === action)
-  return declared?.repeatable === false || attempt - tries >= LIMITS.taskInterruptionsMax
+  return once === true || declared?.repeatable === false || attempt - tries >= LIMITS.taskInterruptionsMax
 }

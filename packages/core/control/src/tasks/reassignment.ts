@@ -27,11 +27,15 @@ export function reassignTasks (control: Control, index: Index): void {
   }
 }
 
+/** Stored in the state, so the text must be the same in all releases. */
+const NOT_REPEATED_PROBLEM = 'its node failed or lost the role while it ran, and the action is not repeatable'
+
 function releaseAttempt (control: Control, { id, role }: Task, index: Index): void {
   const row = control.ledger.get(rowKey(id, ANY_HOLDER))
   if (row?.state !== 'begun' || row.member === '') return
   if (fenceOf(control, role, row.member) === row.fence && !isUnreachable(control, row.member)) return
-  put(control, 'ledger', row.id, { ...row, state: 'waiting', member: '', index })
+  if (row.once) settleTarget(control, { ...row, state: 'failed', problem: NOT_REPEATED_PROBLEM, index }, index, row.at)
+  else put(control, 'ledger', row.id, { ...row, state: 'waiting', member: '', index })
 }
 
 /** A member that may still be given the role is not gone. */

@@ -9,6 +9,7 @@ import { name as roleName } from '../roles/shape.ts'
 
 const queue = either(exactly(''), shape.named(NAMES.queue))
 const target = either(exactly('*'), shape.id)
+const mark = either(exactly(undefined), exactly(true))
 const tries = whole(1, LIMITS.taskTriesMax)
 const problem = shape.bounded(LIMITS.taskProblemBytesMax)
 const result: Check = check(
@@ -21,9 +22,10 @@ const wanted: Shape = {
 }
 export const added: Shape = { ...wanted, members: listOf(shape.id, LIMITS.taskTargetsMax), any: shape.flag }
 const attempt: Shape = { task: shape.identifier, target, attempt: whole(1), member: shape.id }
-export const begun: Shape = { ...attempt, fence: whole(1) }
+export const begun: Shape = { ...attempt, fence: whole(1), once: mark }
 export const reported: Shape = { ...attempt, outcome: oneOf('done', 'failed', 'interrupted'), result, problem }
-export const named: Shape = { task: shape.identifier }
+export const cancelled: Shape = { task: shape.identifier, lost: mark }
+export const retried: Shape = { task: shape.identifier, any: mark }
 export const forgotten: Shape = { through: whole(1) }
 
 const job = shape.named(NAMES.word)
@@ -37,7 +39,7 @@ export const cronAdded: Shape = scheduled
 export const cronRemoved: Shape = { id: job }
 export const cronPaused: Shape = { id: job, paused: shape.flag }
 export const cronTicked: Shape = {
-  id: job, scheduled: shape.wall, after: shape.wall, missed: whole(0), run: shape.flag
+  id: job, scheduled: shape.wall, after: shape.wall, missed: whole(0), run: shape.flag, any: mark
 }
 const tick = shaped({
   scheduled: shape.wall, at: whole(0), index: whole(1), task: shape.bounded(64), missed: whole(0),
@@ -57,5 +59,5 @@ export const storedRow = shaped({
   id: shape.bounded(256), task: shape.identifier, target,
   state: oneOf('waiting', 'begun', 'done', 'failed', 'gone', 'cancelled'), attempt: whole(0), tries: whole(0),
   member: either(exactly(''), shape.id), fence: whole(0), result, problem, beganAt: whole(0), index: whole(1),
-  at: whole(0)
+  at: whole(0), once: mark
 }, 'a row of the ledger')

@@ -1,8 +1,8 @@
 /**
  * Tasks: actions that roles perform, once at each target.
  *
- * Pure. The entry that adds a task fixes its targets. A finished task is kept for a while, so that it can be inspected
- * and retried (kernel/assignments/task-collection.ts says how long).
+ * Pure. The entry that adds a task fixes its targets, and only a retry can replace one. A finished task is kept for a
+ * while, so that it can be inspected and retried (kernel/assignments/task-collection.ts says how long).
  *
  * Invariants: (1) a task is open as long as one of its targets is; (2) `pending` has the open tasks and the failed ones
  * that block their queue, in order; (3) every row of the ledger belongs to a target of a task.
@@ -18,7 +18,7 @@ import { runsOn } from '../roles/placement.ts'
 import { fenceOf, grantsOf } from '../roles/roles.ts'
 import type { Control, LedgerRow, Role, Task } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
-import { blocksQueue, openTargets, rowKey } from './queue-order.ts'
+import { blocksQueue, openTargets, rowKey, type TaskTables } from './queue-order.ts'
 
 const NEVER = { endedIndex: toIndex(0), endedAt: wallMs(0) } as const
 
@@ -102,12 +102,20 @@ export function applyTaskAdded (control: Control, entry: EnvelopeOf<'task-added'
   return []
 }
 
+/** Whether a task has ended without a result: each of its targets was gone, or its last attempt was interrupted. */
+export function isLostTask ({ ledger }: Pick<Control, 'ledger'>, { id, state, targets, triesMax }: Task): boolean {
+  return state === 'failed' && targets.every(target => {
+    const row = ledger.get(rowKey(id, target))
+    return row?.state === 'gone' || (row?.state === 'failed' && row.tries < triesMax)
+  })
+}
+
 export function checkTaskCancelled (
-  control: Control, { task: id }: EntryBodies['task-cancelled']
+  control: Control, { task: id, lost }: EntryBodies['task-cancelled']
 ): ErrorDetails | null {
   const task = control.tasks.get(id)
   if (task === undefined) return unknownTask(id)
-  if (control.pending.has(id)) return null
+  if (control.pending.has(id) || (lost && isLostTask(control, task))) return null
   return errorOf('HIVE_TASK_ENDED', `${id} is ${task.state} since index ${task.endedIndex}`)
 }
 
@@ -127,27 +135,53 @@ export function applyTaskCancelled (
 }
 
 /** Targets where the task is not done and that still hold the role. */
-function retryTargets (control: Control, task: Task): readonly Target[] {
+function retryTargets (control: TaskTables, task: Task): readonly Target[] {
   return task.targets.filter(target => {
     if (target !== ANY_HOLDER && fenceOf(control, task.role, target) === null) return false
     return control.ledger.get(rowKey(task.id, target))?.state !== 'done'
   })
 }
 
-export function checkTaskRetried (control: Control, { task: id }: EntryBodies['task-retried']): ErrorDetails | null {
+/** Whether a task is not done, and its role, which has one holder, has left its only target. */
+export const isLeftBehind = (control: TaskTables, task: Task): boolean =>
+  control.roles.get(task.role)?.holders === 1 && task.state !== 'done' && task.targets.length === 1 &&
+  retryTargets(control, task).length === 0
+
+/** Whether some node could run a finished task again. */
+export const canRetryTask = (control: TaskTables, task: Task): boolean =>
+  retryTargets(control, task).length > 0 || isLeftBehind(control, task)
+
+export function checkTaskRetried (
+  control: Control, { task: id, any }: EntryBodies['task-retried']
+): ErrorDetails | null {
   const task = control.tasks.get(id)
   if (task === undefined) return unknownTask(id)
   if (task.state === 'open') return errorOf('HIVE_TASK_OPEN', `${id} is not finished yet`)
-  if (retryTargets(control, task).length > 0) return null
-  return errorOf('HIVE_TASK_ENDED', `${id} is done at all targets that still hold the role`)
+  if (retryTargets(control, task).length > 0 || (any && isLeftBehind(control, task))) return null
+  return errorOf('HIVE_TASK_ENDED', task.state === 'done'
+    ? `${id} is done at all targets that still hold the role`
+    : `the nodes on which ${id} is not done no longer hold role ${task.role}`)
+}
+
+/** The row moves with the task, so that no number of an attempt is used twice. */
+function moveToAnyHolder (control: Control, task: Task): Task {
+  const id = rowKey(task.id, ANY_HOLDER)
+  for (const target of task.targets) {
+    const row = control.ledger.get(rowKey(task.id, target))
+    if (row === undefined) continue
+    drop(control, 'ledger', row.id)
+    put(control, 'ledger', id, { ...row, id, target: ANY_HOLDER })
+  }
+  return { ...task, targets: [ANY_HOLDER] }
 }
 
 /** A task that blocks its queue keeps its place; any other one moves to the end. */
 export function applyTaskRetried (
   control: Control, { body }: EnvelopeOf<'task-retried'>, index: Index
 ): readonly Change[] {
-  const task = control.tasks.get(body.task)
-  if (task === undefined) return []
+  const ended = control.tasks.get(body.task)
+  if (ended === undefined) return []
+  const task = body.any && isLeftBehind(control, ended) ? moveToAnyHolder(control, ended) : ended
   const targets = retryTargets(control, task)
   for (const target of targets) {
     const row = control.ledger.get(rowKey(task.id, target))

@@ -8,7 +8,7 @@
  * recreates the job, without its history.
  */
 import { HivemindError, type WallMs } from '@hivemind/base'
-import { type Control, type CronBodies, type CronJob, nextCronTick, runsIn } from '@hivemind/control'
+import { type Control, type CronBodies, type CronJob, nextCronTick, runsIn, tickFollowsRole } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { hasChangedDays, parseSchedule, type Schedule, timesBetween } from '@hivemind/role/cron'
 import { draftOf } from '../calls/drafts.ts'
@@ -16,7 +16,7 @@ import { CHANGED_DAYS_WARNING } from '../compat.ts'
 import type { Logger } from '../os/logging.ts'
 
 interface SchedulerOptions {
-  readonly control: () => Pick<Control, 'jobs' | 'tasks'>
+  readonly control: () => Pick<Control, 'jobs' | 'tasks' | 'roles' | 'members'>
   readonly leads: () => boolean
   readonly now: () => WallMs
   readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
@@ -50,7 +50,9 @@ export class Scheduler {
     for (const job of control().jobs.values()) {
       if (job.paused || this.#proposing.has(job.id)) continue
       const tick = this.#due(job, now())
-      if (tick !== null) void this.#propose({ ...tick, run: tick.run && !waitsForOldRun(control(), job) })
+      if (tick === null) continue
+      const run = tick.run && !waitsForOldRun(control(), job)
+      void this.#propose({ ...tick, run, ...tickFollowsRole(control(), job) && { any: true } })
     }
   }
 

@@ -4,13 +4,15 @@
  *
  * Assignments are read from the applied state on every call, so there is no queue that could be lost. An attempt that
  * an earlier process of this agent started counts as interrupted, unless its result is on disk. If the holder that was
- * chosen for a task with `--any` does not start it within two seconds, another holder does.
+ * chosen for a task with `--any` does not start it within two seconds, another holder does. A failed try is
+ * followed by an exponential backoff, which each node measures from the moment at which it sees the failure.
  */
 
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ErrorDetails, Index } from '@hivemind/base'
+import { backoffMs, type ErrorDetails, type Index } from '@hivemind/base'
 import {
+  beginsOnce,
   type Control,
   type EntryBodies,
   fenceOf,
@@ -51,6 +53,8 @@ interface TaskRunnerOptions extends Pick<NodeServices, 'self' | 'degraded' | 're
 const CONCURRENT_MAX = 16
 /** A task for any one holder is taken over when the holder whose turn it is has not started it by then. */
 const TAKE_OVER_MS = 2_000
+/** Three tries span 15 seconds, in which a database can restart. */
+const BACKOFF_MS = { first: 5_000, max: 60_000 } as const
 const WRITE_MS = 10_000
 /** A report that found no leader is retried after this pause. */
 const RETRY_MS = 500
@@ -67,6 +71,13 @@ interface Attempt {
 
 const keyOf = (task: string, attempt: number): string => `${task}#${attempt}`
 
+/** Whether a time has passed since the first call for this key. */
+function hasWaited (starts: Map<string, number>, key: string, waitMs: number): boolean {
+  const since = starts.get(key) ?? performance.now()
+  starts.set(key, since)
+  return performance.now() - since >= waitMs
+}
+
 export class TaskRunner {
   readonly #options: TaskRunnerOptions
   readonly #outcomes: Outcomes
@@ -75,6 +86,8 @@ export class TaskRunner {
   readonly #granted = new Map<string, Index>()
   /** When a task whose turn is another holder's was first seen waiting. */
   readonly #waitingSince = new Map<string, number>()
+  /** When an attempt that follows a failed try was first seen waiting. */
+  readonly #backoffSince = new Map<string, number>()
   #stopped = false
 
   constructor (options: TaskRunnerOptions) {
@@ -92,8 +105,12 @@ export class TaskRunner {
     for (const row of begun) this.#continue(control, row)
     if (this.#options.degraded()) return
     const runnable = new Set(next.map(({ task, attempt }) => keyOf(task.id, attempt)))
-    for (const key of this.#waitingSince.keys()) if (!runnable.has(key)) this.#waitingSince.delete(key)
-    for (const task of next) if (this.#mayStart(task)) void this.#start(control, task)
+    for (const starts of [this.#waitingSince, this.#backoffSince]) {
+      for (const key of starts.keys()) if (!runnable.has(key)) starts.delete(key)
+    }
+    for (const task of next) {
+      if (this.#isDue(control, task) && this.#mayStart(task)) void this.#start(control, task)
+    }
   }
 
   /** Start nothing more. Running attempts end with their role. */
@@ -126,16 +143,19 @@ export class TaskRunner {
     }
   }
 
+  #isDue ({ ledger }: TaskTables, { task, target, attempt }: RunnableTask): boolean {
+    const tries = ledger.get(rowKey(task.id, target))?.tries ?? 0
+    if (tries === 0) return true
+    return hasWaited(this.#backoffSince, keyOf(task.id, attempt), backoffMs(tries, BACKOFF_MS.first, BACKOFF_MS.max))
+  }
+
   #mayStart ({ task, attempt, turn }: RunnableTask): boolean {
     const key = keyOf(task.id, attempt)
     if (this.#attempts.has(key) || this.#attempts.size >= CONCURRENT_MAX) return false
     const runner = this.#options.actionRunner(task.role)
     runner?.wake()
     if (runner?.canAct !== true) return false
-    if (turn) return true
-    const since = this.#waitingSince.get(key) ?? performance.now()
-    this.#waitingSince.set(key, since)
-    return performance.now() - since >= TAKE_OVER_MS
+    return turn || hasWaited(this.#waitingSince, key, TAKE_OVER_MS)
   }
 
   /** Write the start to the log. The action runs when the entry is applied here. */
@@ -145,7 +165,7 @@ export class TaskRunner {
     const key = keyOf(task.id, attempt)
     this.#attempts.set(key, { task: task.id, target, attempt, phase: 'requested', cancel: new AbortController() })
     const body = { task: task.id, target, attempt, member: this.#options.self.id, fence }
-    const written = await this.#write('task-begun', body)
+    const written = await this.#write('task-begun', { ...body, ...beginsOnce(control, task) && { once: true } })
     // The next periodic call tries again. A busy node refuses at once, so a retry from here would block the event loop.
     if (typeof written !== 'number') return void this.#attempts.delete(key)
     this.#granted.set(key, written)

@@ -9,6 +9,10 @@ import { MANIFEST } from '../http/fixtures/applied.ts'
 const HOUR_MS = 3_600_000
 const a = nodeId('a')
 const TASK = { role: 'web', action: 'fill', input: {}, members: [], any: false, queue: '', holds: false, triesMax: 1 }
+const ROLE: EntryBodies['role-enabled'] = {
+  ...MANIFEST, role: 'web', source: { type: 'path', at: '/r' }, holders: 0, requires: [], members: [], from: 0,
+  actions: [{ name: 'fill', about: '', repeatable: false }]
+}
 
 /** A node with the role `web`. Each public method is a word of a history. */
 class Cluster {
@@ -18,10 +22,7 @@ class Cluster {
   constructor () {
     const founder = { id: a, name: 'a', addresses: [], version: '1' }
     this.#write('cluster-created', { cluster: clusterId('c'), name: 'test', founder })
-    this.#write('role-enabled', {
-      ...MANIFEST, role: 'web', source: { type: 'path', at: '/r' }, holders: 0, requires: [], members: [], from: 0,
-      actions: [{ name: 'fill', about: '', repeatable: true }]
-    })
+    this.#write('role-enabled', ROLE)
   }
 
   job (): void {
@@ -43,6 +44,11 @@ class Cluster {
   holding (): void { this.task({ queue: 'q', holds: true }) }
   done (): void { this.#finish('done') }
   failed (): void { this.#finish('failed') }
+  gone (): void { this.#write('role-enabled', { ...ROLE, selector: 'elsewhere', from: 1 }) }
+  back (): void { this.#write('role-enabled', { ...ROLE, from: 2 }) }
+  interrupted (): void { this.#finish('interrupted') }
+  retry (): void { this.#write('task-retried', { task: 't1' }) }
+  abandon (): void { this.#write('task-cancelled', { task: 't1', lost: true }) }
   cancel (): void { this.#write('task-cancelled', { task: this.#oldest }) }
   disable (): void { this.control.roles.delete('web') }
   hour (): void { this.now += HOUR_MS }
@@ -55,7 +61,7 @@ class Cluster {
 
   get #oldest (): string { return [...this.control.pending.keys()][0] ?? '' }
 
-  #finish (outcome: 'done' | 'failed'): void {
+  #finish (outcome: 'done' | 'failed' | 'interrupted'): void {
     const attempt = { task: this.#oldest, target: a, attempt: 1, member: a }
     this.#write('task-begun', { ...attempt, fence: fenceOf(this.control, 'web', a) ?? index(0) })
     this.#write('task-reported', { ...attempt, outcome, result: null, problem: outcome === 'done' ? '' : 'no\nspace' })
@@ -76,6 +82,7 @@ function findingsAfter (history: string) {
 }
 
 const [FAILED, MISSED, BLOCKED] = ['failed', 'missed', 'blocked'].map(type => `warning cron-${type} cron/j`)
+const LOST = 'warning task-lost task/t1'
 
 for (const [title, history, ...expected] of [
   ['a job that works is no problem', 'job tick done tick'],
@@ -100,6 +107,13 @@ for (const [title, history, ...expected] of [
   ['that notice ends after a day', 'task failed day'],
   ['that notice ends when the action succeeds', 'task failed task done'],
   ['a task that holds up its queue stays a warning', 'holding failed forget', 'warning task-failed task/t1'],
+  ['the oldest task stands for all that never ran', 'task task gone', LOST],
+  ['an interrupted task that is not repeated is lost', 'task interrupted', LOST],
+  ['neither time nor a later task makes up for a lost one', 'task gone back task done day', LOST],
+  ['a retry ends the problem of a lost task', 'task gone back retry'],
+  ['a lost task can be given up', 'task gone abandon'],
+  ['a lost task that holds up its queue is listed once', 'holding gone', 'warning task-failed task/t1'],
+  ['a lost run is a failure of its job', 'job tick gone', FAILED],
   ['the oldest task stands for all that do not end', 'task task day', 'warning task-stalls task/t1'],
   ['an open task needs its role', 'task disable', 'warning task-stalls task/t1']
 ] as const) {
@@ -110,4 +124,15 @@ for (const [title, history, ...expected] of [
 
 t.test('the cause has the error in one line, and its node', async t => {
   t.equal(findingsAfter('job tick failed')[0]?.cause, 'the last run of cron job j has failed: no space (on a)')
+})
+
+t.test('the cause of a lost task says whether it had begun', async t => {
+  t.equal(findingsAfter('task task gone')[0]?.cause,
+    'task t1 (web fill) never ran: its nodes no longer hold role web; 2 tasks of this action are lost')
+  t.match(findingsAfter('task interrupted')[0]?.cause, 'may have had an effect')
+})
+
+t.test('a retry is suggested only if a node can run the lost task', async t => {
+  t.notMatch(JSON.stringify(findingsAfter('task gone')), /retry/)
+  t.match(JSON.stringify(findingsAfter('task gone back')), /retry/)
 })

@@ -49,9 +49,9 @@ function makeNode (directory = mkdtempSync(join(root, 'm-'))) {
     proposes: { events: [], resources: [], keys: [] }, config: {}, from: 0,
     actions: [{ name: 'fill', about: '', repeatable: true }]
   })
-  const add = (id: string, queue = ''): void => {
+  const add = (id: string, queue = '', triesMax = 1): void => {
     fact('task-added', {
-      id, role: 'web', action: 'fill', input: { id }, members: [], any: false, queue, holds: false, triesMax: 1
+      id, role: 'web', action: 'fill', input: { id }, members: [], any: false, queue, holds: false, triesMax
     })
   }
   const state = (id: string) => control.ledger.get(rowKey(id, SELF))
@@ -181,5 +181,27 @@ t.test('a start that is refused at once is not repeated before the next reconcil
   conditions.refusalsLeft = 0
   tasks.reconcile()
   await until('its run', () => runs.length === 1)
+  tasks.stop()
+})
+
+t.test('the pause after a failed try doubles up to a minute', async t => {
+  let nowMs = 0
+  t.capture(performance, 'now', () => nowMs)
+  const { add, state, startAgent } = makeNode()
+  const { tasks, runs } = startAgent()
+  const stateAfter = async (ms: number): Promise<string | undefined> => {
+    nowMs += ms
+    tasks.reconcile()
+    await new Promise(resolve => setImmediate(resolve))
+    return state('T1')?.state
+  }
+  add('T1', '', 6)
+  t.equal(await stateAfter(0), 'begun')
+  for (const [tries, pauseMs] of [5_000, 10_000, 20_000, 40_000, 60_000].entries()) {
+    runs[tries]?.end({ outcome: 'failed', result: null, problem: 'it leaks' })
+    await until('the failure', () => state('T1')?.tries === tries + 1)
+    t.equal(await stateAfter(pauseMs - 1), 'waiting')
+    t.equal(await stateAfter(1), 'begun')
+  }
   tasks.stop()
 })

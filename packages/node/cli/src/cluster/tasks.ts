@@ -18,7 +18,8 @@ export const taskOptions = {
   queue: { kind: 'text', short: 'q', value: 'NAME', about: 'Add the task to this queue.' },
   hold: { kind: 'flag', about: 'If it fails, block its queue until it is retried or cancelled.' },
   tries: {
-    kind: 'count', value: 'COUNT', default: '1', minimum: 1, about: 'Number of attempts on each target.'
+    kind: 'count', value: 'COUNT', default: '1', minimum: 1,
+    about: 'Number of attempts on each target. The pause after a failure doubles from 5 to at most 60 seconds.'
   }
 } as const
 

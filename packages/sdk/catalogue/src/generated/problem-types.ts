@@ -47,6 +47,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' cron-missed': {"about":["cron"],"reporter":"voter"},
   ' cron-blocked': {"about":["cron"],"reporter":"voter"},
   ' task-failed': {"about":["task"],"reporter":"voter"},
+  ' task-lost': {"about":["task"],"reporter":"voter"},
   ' task-stalls': {"about":["task"],"reporter":"voter"},
   // hivemind-backup
   'hivemind-backup backups-stopped': {"about":["role"]},

@@ -1,8 +1,8 @@
 /** The cron jobs and tasks that have failed, did not run, or do not end, according to the log. Pure. */
 import { LIMITS } from '@hivemind/base'
 import {
-  ANY_HOLDER, blocksQueue, type Control, type CronJob, isUnreachable, lastFinished, openTargets, rowKey, runsIn,
-  type Task, tasksKeepMs
+  ANY_HOLDER, blocksQueue, type Control, type CronJob, canRetryTask, isLostTask, isUnreachable, lastFinished,
+  openTargets, rowKey, runsIn, type Task, tasksKeepMs
 } from '@hivemind/control'
 import { failureOf } from '../../cron/results.ts'
 import type { Finding } from '../finding.ts'
@@ -28,8 +28,11 @@ export function taskFindings (control: Control, now: number): readonly Finding[]
       ...control.roles.has(job.task.role) ? missedRun(job, runsOf(job), keptSince) : [jobWithoutRole(job)]
     ]),
     // One task stands for the others of its action, so that a long queue does not fill the list.
-    ...[...Map.groupBy(control.tasks.values(), actionOf).values()].flatMap(tasks =>
-      [...failedTask(control, tasks, now), ...stalledTask(control, tasks.filter(one => !blockers.has(one)), now)])
+    ...[...Map.groupBy(control.tasks.values(), actionOf).values()].flatMap(tasks => [
+      ...lostTask(control, tasks),
+      ...failedTask(control, tasks, now),
+      ...stalledTask(control, tasks.filter(one => !blockers.has(one)), now)
+    ])
   ]
 }
 
@@ -85,8 +88,22 @@ function missedRun ({ id, task, history }: CronJob, runs: readonly Task[], keptS
   return [finding('cron-missed', `cron/${id}`, { job: id, why: tick.note }, { dependsOn: [`role/${task.role}`] })]
 }
 
+const isCronRun = ({ cause }: Task): boolean => cause.startsWith('cron ')
+
+/** A later task does not make up for a lost one, because its input may differ. The next run of a cron job does. */
+function lostTask (control: Control, tasks: readonly Task[]): readonly Finding[] {
+  const [task, ...others] = tasks.filter(one => !isCronRun(one) && !blocksQueue(one) && isLostTask(control, one))
+    .sort((one, other) => one.order - other.order)
+  if (task === undefined) return []
+  const hasBegun = task.targets.some(target => (control.ledger.get(rowKey(task.id, target))?.attempt ?? 0) > 0)
+  return [finding('task-lost', `task/${task.id}`, {
+    task: task.id, action: actionOf(task), why: failureOf(control, task), hasBegun, others: others.length,
+    canRetry: canRetryTask(control, task)
+  })]
+}
+
 function failedTask (control: Control, tasks: readonly Task[], now: number): readonly Finding[] {
-  const recent = tasks.filter(({ cause, endedAt }) => !cause.startsWith('cron ') && now - endedAt < DAY_MS)
+  const recent = tasks.filter(one => !isCronRun(one) && !isLostTask(control, one) && now - one.endedAt < DAY_MS)
   const task = tasks.find(blocksQueue) ?? lastFinished(recent)
   if (task?.state !== 'failed' || !(blocksQueue(task) || control.roles.has(task.role))) return []
   return [finding('task-failed', `task/${task.id}`, { action: actionOf(task), ...failed(control, task) })]

@@ -9,6 +9,16 @@ export interface FailedTask {
   readonly heldQueue: string
 }
 
+interface LostTask {
+  readonly task: string
+  readonly action: string
+  readonly why: string
+  readonly hasBegun: boolean
+  readonly canRetry: boolean
+  /** The number of later tasks of the action that are lost too. */
+  readonly others: number
+}
+
 const showStep = (task: string): Step => step('See its state on each node (', hivemind`task show ${task}`, ').')
 const retryStep = (task: string): Step => step('After a repair, repeat it: ', hivemind`task retry ${task}`)
 const runStep = (job: string): Step => step('After a repair, run the job: ', hivemind`cron run ${job}`)
@@ -56,6 +66,20 @@ export const TASK_TYPES = {
     cause: ({ task, action, why, heldQueue }: FailedTask & { action: string }) =>
       `task ${task} (${action}) has failed${heldQueue === '' ? '' : `, and holds up queue ${heldQueue}`}: ${why}`,
     remedy: ({ task, heldQueue }) => [showStep(task), retryStep(task), ...heldQueue === '' ? [] : [cancelStep(task)]]
+  }),
+
+  'task-lost': defineProblem({
+    about: ['task'], reporter: 'voter', severity: 'warning', afterMs: 0,
+    meaning: 'A task has ended without a result, because its nodes lost the role or its last attempt was interrupted.',
+    advice: 'If it had begun, check what it has done. Then run `task retry` or `task cancel`.',
+    cause: ({ task, action, why, hasBegun, others }: LostTask) =>
+      `task ${task} (${action}) ${hasBegun ? 'has no result, but may have had an effect' : 'never ran'}: ${why}` +
+      (others === 0 ? '' : `; ${others + 1} tasks of this action are lost`),
+    remedy: ({ task, canRetry }) => [
+      showStep(task),
+      ...canRetry ? [step('If its work is still to be done: ', hivemind`task retry ${task}`)] : [],
+      cancelStep(task)
+    ]
   }),
 
   'task-stalls': defineProblem({

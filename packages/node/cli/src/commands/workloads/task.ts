@@ -11,7 +11,7 @@ export const taskRun = defineCommand({
   details: 'The task is stored in the log, so it survives restarts and leader changes. Each target runs it once; an ' +
     'unreachable target runs it when it is back. Tasks of the same queue run one after another; a task without a ' +
     'queue starts immediately. Ctrl-C stops the wait, not the task. Exit code 10 means that it succeeded on some ' +
-    'targets only.',
+    'targets only. A task for a role with one holder follows that role to another node, unless you name nodes or tags.',
   examples: [
     'hivemind task run pages rebuild',
     'hivemind task run pages rebuild --on b,c -i \'{"full":true}\' --queue nightly --detach',
@@ -120,7 +120,7 @@ export const taskRetry = defineCommand({
   name: 'task retry',
   about: 'Retry a task on every target where it failed, was cancelled or was lost.',
   details: 'Targets that completed it do not run it again. The task moves to the end of its queue, unless the queue ' +
-    'is waiting for it.',
+    'is waiting for it. If a role with one holder has moved since, the new holder runs the task.',
   examples: ['hivemind task retry T1f2e3d4c5b'],
   operands: [{ name: 'ID', about: 'Task ID.' }],
   options: { reason: reasonOption },
@@ -135,7 +135,8 @@ export const taskRetry = defineCommand({
 export const taskCancel = defineCommand({
   name: 'task cancel',
   about: 'Cancel a task.',
-  details: 'Running actions are asked to stop, and waiting targets will not start. Completed work is not undone.',
+  details: 'Running actions are asked to stop, and waiting targets will not start. Completed work is not undone. ' +
+    'Cancelling a lost task ends the problem task-lost.',
   examples: ['hivemind task cancel T1f2e3d4c5b'],
   operands: [{ name: 'ID', about: 'Task ID.' }],
   options: { reason: reasonOption },

@@ -30,7 +30,7 @@ export const taskBody = z.strictObject({
   action: word,
   input: input.default({}),
   members: z.array(label).max(LIMITS.taskTargetsMax).default([]).meta({
-    description: 'Names or IDs of members; empty for all holders of the role.'
+    description: 'Names or IDs of members; empty for all holders of the role, or to follow a role with one holder.'
   }),
   selector: z.string().max(1_024).default('').meta({
     description: 'Of these members, use only those with these tags.'

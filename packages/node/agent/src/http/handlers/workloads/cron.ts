@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { type CronJob as ApiCronJob, errorOf } from '@hivemind/api'
 import { canonical, HivemindError, wallMs } from '@hivemind/base'
-import { type CronJob, lastFinished, resolveJobTask, runsIn, type Task } from '@hivemind/control'
+import { type CronJob, chooseTargets, lastFinished, resolveJobTask, runsIn, type Task } from '@hivemind/control'
 import { failureOf, noteOf } from '../../../cron/results.ts'
 import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
@@ -72,7 +72,8 @@ export const handlers: HandlersOf<'cron'> = {
       }))
     }
     const options = { reason: call.body.reason, cause: `cron ${job.id}` }
-    const place = await proposeOne(call, draft(call, 'task-added', { ...task, id }, options))
+    const fact = { ...task, ...chooseTargets(call.node.control(), task), id }
+    const place = await proposeOne(call, draft(call, 'task-added', fact, options))
     await waitForApplied(call, place.index)
     const targets = call.node.control().tasks.get(id)?.targets.length ?? 0
     return one(call, 'TaskAdded', { ...place, task: { id, targets } }, 'linearizable')

@@ -1,7 +1,7 @@
 /** The handler for the ledger, which records the result of each task on each of its target nodes. */
 import type { LedgerRow, TargetState } from '@hivemind/api'
 import type { NodeId } from '@hivemind/base'
-import { ANY_HOLDER, isUnreachable, rowKey, type Target, type Task } from '@hivemind/control'
+import { ANY_HOLDER, grantsOf, isUnreachable, rowKey, type Target, type Task } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
 import type { Applied } from '../../../status/local-node.ts'
 import { type HandlersOf, list } from '../../call/call.ts'
@@ -10,13 +10,26 @@ import { memberNamed } from '../../call/lookups.ts'
 export const handlers: HandlersOf<'ledger'> = {
   async 'ledger-list' (call) {
     const { member, state, limit } = call.query
-    const target = member === undefined ? call.node.view().self : (await memberNamed(call, member)).id
+    const node = member === undefined ? call.node.view().self : (await memberNamed(call, member)).id
     const control = call.node.control()
-    const rows = [...control.tasks.values()].filter(({ targets }) => targets.includes(target))
+    const rowsOf = (task: Task): readonly LedgerRow[] => task.targets
+      .filter(target => placeOf(control, task, target) === node)
+      .map(target => ledgerRowOf(control, task, target))
+    const rows = [...control.tasks.values()]
       .sort((one, other) => one.addedIndex - other.addedIndex)
-      .map(task => ledgerRowOf(control, task, target)).filter(row => (state ?? row.state) === row.state)
+      .flatMap(rowsOf)
+      .filter(row => (state ?? row.state) === row.state)
     return list(call, 'LedgerRowList', rows.slice(-limit))
   }
+}
+
+/** The node behind a target. A task for any holder belongs to the node that ran it, or waits for the only holder. */
+export function placeOf (control: Applied, task: Task, target: Target): Target {
+  if (target !== ANY_HOLDER) return target
+  const row = control.ledger.get(rowKey(task.id, target))
+  if (row !== undefined && row.state !== 'waiting' && row.member !== '') return row.member
+  const [grant] = control.roles.get(task.role)?.holders === 1 ? grantsOf(control, task.role) : []
+  return grant?.member ?? ANY_HOLDER
 }
 
 /** A target without a row in the ledger has not started. */

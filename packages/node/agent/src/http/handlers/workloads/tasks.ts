@@ -3,14 +3,15 @@ import { randomBytes } from 'node:crypto'
 import { type Task as ApiTask, errorOf, type TargetState } from '@hivemind/api'
 import { canonical, HivemindError, type NodeId, parseSelector, type Selector, selects } from '@hivemind/base'
 import {
-  ANY_HOLDER, blocksQueue, type EntryBodies, isNext, isUnreachable, openTargets, selectHolders, type Target, type Task
+  ANY_HOLDER, blocksQueue, chooseTargets, type EntryBodies, isLeftBehind, isLostTask, isNext, isRepeatable,
+  isUnreachable, openTargets, rowKey, selectHolders, type Target, type Task
 } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
 import type { Applied } from '../../../status/local-node.ts'
 import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, draft, proposeOne, proposeRepeatable, waitForApplied } from '../../call/write-commands.ts'
-import { ledgerRowOf, targetStateOf } from './ledger.ts'
+import { ledgerRowOf, placeOf, targetStateOf } from './ledger.ts'
 
 /** A call that waits for progress is answered this long before its deadline. */
 const ANSWER_EARLY_MS = 1_000
@@ -46,25 +47,35 @@ export const handlers: HandlersOf<'tasks'> = {
     const { role, action, input, any, queue, holds, tries, reason } = call.body
     if (!call.node.control().roles.has(role)) await catchUp(call) // Its manifest says who may run the action.
     const members = any ? [] : await selectMembers(call, role)
-    const fact: EntryBodies['task-added'] = { id, role, action, input, members, any, queue, holds, triesMax: tries }
-    const entry = draft(call, 'task-added', fact, { reason })
+    const wanted: EntryBodies['task-added'] = { id, role, action, input, members, any, queue, holds, triesMax: tries }
+    const entry = draft(call, 'task-added', { ...wanted, ...chooseTargets(call.node.control(), wanted) }, { reason })
     const written = await proposeRepeatable(call, entry, 'HIVE_TASK_TAKEN', () => {
       const task = call.node.control().tasks.get(id)
-      return task !== undefined && isSameTask(task, fact) ? task.addedIndex : null
+      return task !== undefined && isSameTask(call.node.control(), task, wanted) ? task.addedIndex : null
     })
     return await answerWith(call, 'TaskAdded', written, id)
   },
 
   async 'task-retry' (call) {
     const { id } = call.params
-    if (!call.node.control().tasks.has(id)) await catchUp(call)
-    const written = await proposeOne(call, draft(call, 'task-retried', { task: id }, { reason: call.body.reason }))
+    await catchUp(call) // The role may have moved a moment ago.
+    const control = call.node.control()
+    const task = control.tasks.get(id)
+    const moves = task !== undefined && isLeftBehind(control, task)
+    const fact: EntryBodies['task-retried'] = { task: id, ...moves && { any: true } }
+    const written = await proposeOne(call, draft(call, 'task-retried', fact, { reason: call.body.reason }))
     return await answerWith(call, 'TaskRetried', written, id)
   },
 
   async 'task-cancel' (call) {
     const { id } = call.params
-    const entry = draft(call, 'task-cancelled', { task: id }, { reason: call.body.reason })
+    await catchUp(call) // The task may have been lost a moment ago.
+    const control = call.node.control()
+    const known = control.tasks.get(id)
+    // Every release can cancel a task that blocks its queue.
+    const isLost = known !== undefined && !blocksQueue(known) && isLostTask(control, known)
+    const fact: EntryBodies['task-cancelled'] = { task: id, ...isLost && { lost: true } }
+    const entry = draft(call, 'task-cancelled', fact, { reason: call.body.reason })
     const written = await proposeRepeatable(call, entry, 'HIVE_TASK_ENDED', () => {
       const task = call.node.control().tasks.get(id)
       return task?.state === 'cancelled' ? task.endedIndex : null
@@ -74,10 +85,11 @@ export const handlers: HandlersOf<'tasks'> = {
 }
 
 /** Whether a selector matches a target of a task, by the tags of the node and the fields of the task. */
-const matches = ({ members }: Applied, task: Task, selector: Selector): boolean =>
+const matches = (control: Applied, task: Task, selector: Selector): boolean =>
   selector.length === 0 || task.targets.some(target => {
     const { role, action, queue, state } = task
-    const member = target === ANY_HOLDER ? undefined : members.get(target)
+    const place = placeOf(control, task, target)
+    const member = place === ANY_HOLDER ? undefined : control.members.get(place)
     const own = { node: member?.name ?? target, role, action, state, ...queue === '' ? {} : { queue } }
     return selects(selector, { ...member?.tags, ...own })
   })
@@ -103,13 +115,19 @@ async function waitForProgress (call: Call<'task-show'>, id: string, open: numbe
   })
 }
 
-/** Whether a task is the requested one. Holders may have changed since, so only named targets are compared. */
-function isSameTask (task: Task, wanted: EntryBodies['task-added']): boolean {
+/** Whether a task is the requested one. */
+function isSameTask (control: Applied, task: Task, wanted: EntryBodies['task-added']): boolean {
   const contentOf = ({ role, action, input, queue, holds, triesMax }: Task | EntryBodies['task-added']) =>
     canonical({ role, action, input, queue, holds, triesMax })
-  const targets: readonly Target[] = wanted.any ? [ANY_HOLDER] : wanted.members
-  return contentOf(task) === contentOf(wanted) && wanted.any === task.targets.includes(ANY_HOLDER) &&
-    targets.every(target => task.targets.includes(target))
+  return contentOf(task) === contentOf(wanted) && hasTargets(control, task, wanted)
+}
+
+/** Holders and releases may have changed since, so this accepts all that `chooseTargets` can have made of a request. */
+function hasTargets ({ roles }: Applied, task: Task, { any, members }: EntryBodies['task-added']): boolean {
+  const role = roles.get(task.role)
+  if (task.targets.includes(ANY_HOLDER)) return any || (members.length === 0 && (role?.holders ?? 1) === 1)
+  if (any) return task.targets.length === 1 && !isRepeatable({ roles }, task)
+  return members.every(member => task.targets.includes(member))
 }
 
 /** The members that a task is for, by name and tags; empty for all holders of the role. */
@@ -163,7 +181,9 @@ function waitsFor (control: Applied, task: Task, counts: Record<TargetState, num
   if (!open.some(target => isNext(control, task, target))) return turnText(control, task)
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
   const away = open.filter(target => target !== ANY_HOLDER && isUnreachable(control, target)) as NodeId[]
-  return away.length < open.length ? 'its role to start' : `${away.slice(0, 5).map(nameOf).join(', ')} to be back`
+  if (away.length === open.length) return `${away.slice(0, 5).map(nameOf).join(', ')} to be back`
+  const hasFailed = (target: Target): boolean => (control.ledger.get(rowKey(task.id, target))?.tries ?? 0) > 0
+  return open.some(hasFailed) ? 'its next try' : 'its role to start'
 }
 
 /** A failed task that blocks its queue needs an operator, so name it. */
