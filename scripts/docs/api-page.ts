@@ -74,9 +74,7 @@ These routes can stream their response. An agent serves up to ${API_LIMITS.strea
 time.`
 
 const EVENTS = `Server-sent events (\`text/event-stream\`) carry JSON in \`data\`. Even an idle stream sends data every
-${API_TIMES.heartbeatMs / 1_000} seconds. In \`/v1/log/follow\` the ID of an event is the index of its entry, so a
-client can reconnect with \`Last-Event-ID\` and miss nothing. If the node has dropped those entries meanwhile, the
-answer is \`HIVE_LOG_COMPACTED\`; ask a node that keeps more, or read the present state and follow from there.
+${API_TIMES.heartbeatMs / 1_000} seconds.
 
 \`GET /v1/tunnel\` is the WebSocket of a [tunnel](../../packages/sdk/system/src/tunnel/README.md).
 It has the permission of the ask that it
@@ -90,6 +88,67 @@ failed call has \`problem\` in place of \`answer\`. Streams and \`/metrics\` are
 > {"id":1,"call":"log-append","deadlineMs":5000,"body":{"events":[{"type":"x","payload":1}]}}
 < {"id":1,"status":200,"answer":{"kind":"AppendResultList",…}}
 \`\`\``
+
+const LOG = `## Following the log
+
+\`GET /v1/log/follow\` streams the entries on the disk of this agent, in order. A reader that stores its place should
+ask for *positions*. A position is opaque text that names an entry together with its history.
+
+| query | meaning |
+|---|---|
+| \`positions=true\` | Event IDs are positions instead of indexes, and each entry has a \`position\`. |
+| \`after=POSITION\` | Continue after this position. It implies \`positions=true\`. |
+| \`from=INDEX\` | Begin at this index. Without \`from\` or \`after\`, the stream has only new entries. |
+| \`type=A,B\` | Send only entries of these types. |
+
+The header \`Last-Event-ID\` takes an index or a position, and has priority over \`from\` and \`after\`.
+
+| event | data | meaning |
+|---|---|---|
+| \`start\` | \`next\`, \`position\` | The first index, and with positions the position before it. |
+| \`entry\` | the entry | It has taken effect, unless it has an \`outcome\`. |
+| \`progress\` | \`index\`, \`position\` | The filter has dropped the entries up to here. Store this position too. |
+| \`status\` | \`stale\`, \`ageMs\` | While \`stale\` is true, the node has no leader, and entries may be late. |
+
+\`progress\` comes at most once a second. \`status\` comes within five seconds of a change, is repeated while the node
+is cut off, and follows \`start\` in a stream with positions.
+In \`@hivemind/api\`, \`log.follow\` has the options \`after\`,
+\`types\`, \`onProgress\` and \`onStatus\`, and reconnects with its last position.
+
+The log also contains entries that changed nothing. Streams, pages and searches mark them. An export does not, so that
+it is the same on every node.
+
+| \`outcome\` | meaning |
+|---|---|
+| \`refused\` | The entry was refused when it was applied, like the event of a role's former holder. Skip it. |
+| \`repeated\` | The command was sent again, and an earlier entry has had its effect. Skip it. |
+| \`unknown\` | This node has no record of it, and has got none from a voter. Releases before 0.1.6 kept none. |
+
+A node remembers up to 80,000 separate ranges of such entries. Beyond that, the oldest entries become \`unknown\`.
+
+A reader that cannot continue gets the status 410:
+
+- \`HIVE_LOG_COMPACTED\`: this node has dropped the entries. Ask a node that keeps more, or read the present state and
+  follow from there.
+- \`HIVE_LOG_HISTORY_LOST\`: a restore or a recovery has dropped entries that the reader has seen. With an index, the
+  agent can tell this only while the new log is shorter. With a position, it can tell while it has that index.
+
+A position beyond the end of this node's log needs a quorum, because the node may just be behind.
+
+## Appending exactly once
+
+\`POST /v1/log\` takes a \`session\` and a \`sequence\` beside its \`events\`. Choose a random session when your program
+starts, and number its events from 1;
+\`sequence\` is the number of the request's first event. If a response is lost, send the
+same request again to any node. It returns the first results, and appends nothing twice.
+
+\`\`\`json
+{"session":"8f1c52d07a9e","sequence":1,"events":[{"type":"shop.ordered","payload":{"cents":950}}]}
+\`\`\`
+
+Each event has its own result, \`appended\` or \`refused\`, so check them also when the status is 200. A number that was
+used for another type or payload gets \`HIVE_SESSION_REUSED\`, if the node still has that entry. One that is too old for
+the session to remember gets \`HIVE_SESSION_FORGOTTEN\`.`
 
 const ROUTES = `## Routes
 
@@ -113,7 +172,7 @@ export function apiPage (): string {
     : [[code(`${method} ${path}`), code(stream.media), stream.when === 'always' ? 'always' : 'if `Accept` names it']])
   return page(
     INTRODUCTION, ERRORS, table(['field', 'meaning'], fields),
-    STREAMS, table(['route', 'media type', 'when'], streams), EVENTS,
+    STREAMS, table(['route', 'media type', 'when'], streams), EVENTS, LOG,
     ROUTES, table(['method', 'path', 'permission', 'summary'],
       routes.map(({ method, path, permission, about }) => [method, code(path), permission, about]))
   )

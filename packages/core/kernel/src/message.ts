@@ -32,6 +32,8 @@ export type ProposeResult =
       readonly term: Term
       readonly epoch: Epoch
       readonly txid: string
+      /** The entry was made for an earlier command with the same session and sequence number. */
+      readonly repeated?: true
     }
   | { readonly type: 'refused', readonly error: ErrorDetails }
 

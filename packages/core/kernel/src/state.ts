@@ -64,7 +64,13 @@ export interface PendingProposal {
 }
 
 /** The draft number `at` of a proposal waits for an entry. */
-export interface EntryWaiter { readonly pending: PendingProposal, readonly at: number, readonly txid: string }
+export interface EntryWaiter {
+  readonly pending: PendingProposal
+  readonly at: number
+  readonly txid: string
+  /** Whether the entry was made from this draft. Other waiters only share its session and sequence number. */
+  readonly isFirst: boolean
+}
 
 /** An entry that is not applied yet. */
 export interface AwaitedEntry {

@@ -51,7 +51,10 @@ test('uncommon envelopes are left to generated code', t => {
     { body: { event: 'x', toJSON: () => 1 } }
   ]
   for (const part of uncommon) t.equal(fastEncodeEnvelope({ ...plain, ...part }), null, Object.keys(part).join())
-  for (const body of ['{"event":"x","payload":{}}', '[]', '1', '{', '"\ufffd"', '{"a":"\ufffd"}']) {
+  const nested = { ...plain, body: { event: 'x', payload: { items: [{ id: 1 }] } } }
+  t.strictSame(fastDecodeEnvelope(generated(nested)), nested, 'only the decoder takes a nested body')
+  const tooDeep = `${'{"a":['.repeat(36)}{}${']}'.repeat(36)}`
+  for (const body of [tooDeep, '[]', '1', '{', '"\ufffd"', '{"a":"\ufffd"}']) {
     const bytes = hivemind.Envelope.encode({ ...plain, body: Buffer.from(body) }).finish()
     t.equal(fastDecodeEnvelope(bytes), null, body)
   }

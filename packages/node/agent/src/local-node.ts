@@ -1,4 +1,5 @@
 /** Implements `LocalNode` (status/local-node.ts), through which the API uses the parts of a running agent. */
+
 import { type Epoch, HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
 import { type ControlSnapshot, precheck } from '@hivemind/control'
 import { type FactsView, type Feed, factsOf, isReplica } from '@hivemind/feed'
@@ -15,6 +16,7 @@ import type { CronLoader } from './cron/loader.ts'
 import { connectDebug } from './debug/debug-calls.ts'
 import type { DebugSwitches } from './debug/debug-switches.ts'
 import { errorOf } from './errors.ts'
+import type { OutcomeStore } from './history/outcome-store.ts'
 import { connectRollCall } from './membership/roll-call.ts'
 import type { Monitor } from './monitoring/monitor.ts'
 import { CODE_DIRECTORY } from './processes/account.ts'
@@ -39,6 +41,7 @@ export interface LocalNodeParts {
   readonly kernel: Readonly<Kernel>
   readonly runtime: Runtime
   readonly storage: Storage
+  readonly outcomes: OutcomeStore
   readonly directory: DataDirectory
   readonly settings: Settings
   /** Host facts of other nodes. */
@@ -110,7 +113,8 @@ function exportAndBackup (parts: LocalNodeParts): Pick<LocalNode, 'exportState' 
     async backup (deadlineMs) {
       const { self: id, name } = runtime.view()
       const state = await durableState(runtime, deadlineMs)
-      return createBackup({ wal, state, from: { id, name }, code: new ArchiveStore(directory.file(CODE_DIRECTORY)) })
+      const code = new ArchiveStore(directory.file(CODE_DIRECTORY))
+      return createBackup({ wal, state, outcomes: parts.outcomes.record, from: { id, name }, code })
     }
   }
 }

@@ -64,7 +64,8 @@ async function saveBackup (directory: string, file: string): Promise<unknown> {
     const out = createWriteStream(file, { flags: 'wx', mode: 0o600, flush: true })
     await once(out, 'open')
     const code = new ArchiveStore(join(directory, CODE_DIRECTORY))
-    const source = { wal: survivor.wal, state: exportState(survivor.control), from: { id, name }, code }
+    const { wal, control, outcomes } = survivor
+    const source = { wal, outcomes, state: exportState(control), from: { id, name }, code }
     for await (const chunk of createBackup(source)) if (!out.write(chunk)) await once(out, 'drain')
     out.end()
     await once(out, 'close')

@@ -32,6 +32,11 @@ export const errors = defineErrors({
     hint: 'The reader has seen entries that no longer exist. Correct what it has stored, and choose a new start.',
     exit: EXIT.conflict, status: 410, changed: 'no', retry: 'no'
   },
+  HIVE_SESSION_REUSED: {
+    about: 'The session and sequence number were already used for a different event.',
+    hint: 'Give each new event the next sequence number, and choose a new random session when the program starts.',
+    exit: EXIT.conflict, status: 409, changed: 'no', retry: 'no'
+  },
   HIVE_API_ADDRESS: {
     about: 'The API address is neither unix:///path/agent.sock nor https://host:port or http://host:port.',
     hint: 'Use --addr unix:///path/agent.sock, or --data-dir with the directory of a local agent.',

@@ -29,8 +29,22 @@ export type { Setting } from './routes/cluster/config.ts'
 export type { ControlPlaneLoad, ControlPlanePeer, Transferred } from './routes/cluster/control-plane.ts'
 export type { EpochState } from './routes/cluster/epoch.ts'
 export type { Joining } from './routes/cluster/joining.ts'
-export type { JoinDecided, JoinRequest, JoinToken, JoinTokenCreated, JoinTokenRevoked } from './routes/cluster/joins.ts'
-export type { AppendResult, Consistency, LogPage, LogRow, NewEvent } from './routes/cluster/log.ts'
+export type {
+  JoinDecided,
+  JoinRequest,
+  JoinToken,
+  JoinTokenCreated,
+  JoinTokenRevoked
+} from './routes/cluster/joins.ts'
+export type {
+  AppendResult,
+  Consistency,
+  FollowProgress,
+  FollowStatus,
+  LogPage,
+  LogRow,
+  NewEvent
+} from './routes/cluster/log.ts'
 export type { Member, MemberShown, MemberWhy, MemberWritten, Seen } from './routes/cluster/members.ts'
 export type { Changes } from './routes/monitoring/changes.ts'
 export type { DebugChange, DebugReport, DebugSettings, DebugState } from './routes/monitoring/debug.ts'

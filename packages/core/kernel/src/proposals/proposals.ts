@@ -51,9 +51,9 @@ export function propose (kernel: Kernel, work: LeaderRequest, drafts: readonly D
     const known = work.chained === true && at > 0 ? null : resultWithoutEntry(kernel, work, draft)
     if (known !== null) { pending.results[at] = known; continue }
     pending.missing++
-    const waiter: EntryWaiter = { pending, at, txid: draft.txid }
     const key = commandKey(draft)
     const shared = waitersByKey.get(key) ?? waitersOf(kernel, key)
+    const waiter: EntryWaiter = { pending, at, txid: draft.txid, isFirst: shared === undefined }
     if (shared !== undefined) { shared.push(waiter); continue }
     const waiters = [waiter]
     if (key !== '') waitersByKey.set(key, waiters)
@@ -83,7 +83,7 @@ export function resultWithoutEntry (kernel: Kernel, work: LeaderRequest, draft: 
   const before = draft.session === '' ? null : previousAnswer(kernel.control, draft.session, draft.sequence)
   if (before !== null) {
     if (before.code !== '') return { type: 'refused', error: repeatedError(kernel, draft, before.code) }
-    return { type: 'applied', index: before.index, term: before.term, epoch: before.epoch, txid: draft.txid }
+    return repeatedResult(before, draft.txid)
   }
   const error = work.requester.type !== 'own' && LEADER_ONLY_TYPES.has(draft.type)
     ? errorFromCode('HIVE_FACT_RESERVED', `only the leader writes entries of type ${draft.type}`)
@@ -104,18 +104,23 @@ export function completeEntry (kernel: Kernel, entry: Entry, outcome: Outcome, e
   kernel.awaitedEntries.delete(entry.index)
   // If another leader's entry replaced ours, the command may already have a new one in this term.
   if (kernel.inFlight.get(awaited.key) === entry.index) kernel.inFlight.delete(awaited.key)
-  for (const { pending, at, txid } of awaited.waiters) {
+  for (const { pending, at, txid, isFirst } of awaited.waiters) {
     if (awaited.term !== entry.term) pending.lost = true
-    else pending.results[at] = resultOf(outcome, txid)
+    else pending.results[at] = resultOf(outcome, txid, isFirst)
     pending.missing--
     if (pending.missing === 0) completeProposal(kernel, pending, effects)
   }
 }
 
-function resultOf ({ error, repeats, index, term, epoch }: Outcome, txid: string): ProposeResult {
+function resultOf (outcome: Outcome, txid: string, isFirst: boolean): ProposeResult {
+  const { error, repeats, index, term, epoch } = outcome
   if (error !== null) return { type: 'refused', error }
-  if (repeats === null) return { type: 'applied', index, term, epoch, txid }
-  return { type: 'applied', index: repeats.index, term: repeats.term, epoch: repeats.epoch, txid }
+  if (repeats === null && isFirst) return { type: 'applied', index, term, epoch, txid }
+  return repeatedResult(repeats ?? outcome, txid)
+}
+
+function repeatedResult (first: Pick<Outcome, 'index' | 'term' | 'epoch'>, txid: string): ProposeResult {
+  return { type: 'applied', index: first.index, term: first.term, epoch: first.epoch, txid, repeated: true }
 }
 
 function completeProposal (kernel: Kernel, { work, results, lost }: PendingProposal, effects: Effects): void {

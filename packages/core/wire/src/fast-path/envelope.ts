@@ -1,5 +1,6 @@
 /**
  * A faster encoder and decoder for common envelopes: ASCII text within its limits, and a JSON object without nesting.
+ * The decoder also takes a nested body with few brackets, as most events have.
  *
  * Every node decodes every entry. Generated code takes twice as long and creates 9 KB of garbage per write, most of it
  * here and in `append-frame.ts`. For all other envelopes, and for invalid ones, these functions return null, and
@@ -89,17 +90,27 @@ function readText (fields: Writable<Texts>, tag: number, bytes: Uint8Array, from
   return true
 }
 
-/** @returns undefined when it is not a JSON object without nesting */
+/** @returns undefined when it is not a JSON object, or may be nested too deeply */
 function readBody (bytes: Uint8Array, from: number, end: number): unknown {
   if (end - from > BODY_BYTES_MAX) return undefined
   const text = bufferOver(bytes).toString('utf8', bytes.byteOffset + from, bytes.byteOffset + end)
   if (text.includes('\ufffd')) return undefined // Invalid UTF-8 decodes to this. A real one is rare.
   try {
     const body: unknown = JSON.parse(text)
-    return isFlat(body) ? body : undefined
+    return isFlat(body) || isShallowObject(text) ? body : undefined
   } catch {
     return undefined
   }
+}
+
+/** JSON cannot have more levels than opening brackets, and counting those needs no parser. */
+const isShallowObject = (json: string): boolean =>
+  json.startsWith('{') && countOf('{', json) + countOf('[', json) <= BOUNDS.bodyDepthMax
+
+function countOf (character: string, text: string): number {
+  let count = 0
+  for (let at = text.indexOf(character); at >= 0; at = text.indexOf(character, at + 1)) count++
+  return count
 }
 
 /** Whether a body is an object without objects in it, and without values that JSON does not have. */

@@ -2502,6 +2502,9 @@ export namespace hivemind {
         /** AppliedDraft txid. */
         txid: string;
 
+        /** AppliedDraft repeated. */
+        repeated: boolean;
+
         /**
          * Encodes the specified AppliedDraft message. Does not implicitly {@link hivemind.AppliedDraft.verify|verify} messages.
          * @param message AppliedDraft message or plain object to encode
@@ -2537,6 +2540,9 @@ export namespace hivemind {
 
             /** AppliedDraft txid */
             txid?: (string|null);
+
+            /** AppliedDraft repeated */
+            repeated?: (boolean|null);
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];

@@ -3693,6 +3693,7 @@ export const hivemind = $root.hivemind = (() => {
         AppliedDraft.prototype.term = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         AppliedDraft.prototype.epoch = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         AppliedDraft.prototype.txid = "";
+        AppliedDraft.prototype.repeated = false;
 
         AppliedDraft.encode = function (message, writer, _depth) {
             if (!writer)
@@ -3709,6 +3710,8 @@ export const hivemind = $root.hivemind = (() => {
                 writer.uint32(24).uint64(message.epoch);
             if (message.txid != null && $Object.hasOwnProperty.call(message, "txid") && message.txid !== "")
                 writer.uint32(34).string(message.txid);
+            if (message.repeated != null && $Object.hasOwnProperty.call(message, "repeated") && message.repeated !== false)
+                writer.uint32(40).bool(message.repeated);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -3776,6 +3779,15 @@ export const hivemind = $root.hivemind = (() => {
                             message.txid = value;
                         else
                             delete message.txid;
+                        continue;
+                    }
+                case 5: {
+                        if (wireType !== 0)
+                            break;
+                        if (value = reader.bool())
+                            message.repeated = value;
+                        else
+                            delete message.repeated;
                         continue;
                     }
                 }

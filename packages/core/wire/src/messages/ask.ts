@@ -104,12 +104,13 @@ const fromProposed = (result: ProposeResult): hivemind.ProposedDraft.$Properties
 
 function toProposed (raw: hivemind.ProposedDraft.$Properties): ProposeResult {
   if (raw.refused != null) return { type: 'refused', error: toErrorDetails(raw.refused) }
-  const { index, term, epoch, txid } = required(raw.applied, 'result of a draft')
+  const { index, term, epoch, txid, repeated } = required(raw.applied, 'result of a draft')
   return {
     type: 'applied',
     index: indexField(index, 'index'),
     term: termField(term, 'term'),
     epoch: epochField(epoch, 'epoch'),
-    txid: name(txid, 'txid')
+    txid: name(txid, 'txid'),
+    ...repeated === true && { repeated }
   }
 }

@@ -3,10 +3,12 @@
  *
  * The agent may go on writing, since applied entries never change. At most one section is held in memory.
  */
+
 import { hash } from 'node:crypto'
 import { type Index, index as toIndex } from '@hivemind/base'
 import { archivesOf, type ControlSnapshot } from '@hivemind/control'
 import { type LogEntry, NO_CHAIN, type Wal } from '@hivemind/wal'
+import type { OutcomeRecord } from '../history/outcome-record.ts'
 import { rowsOf } from '../recovery/survivor.ts'
 import type { ArchiveStore } from '../roles/code/archive-store.ts'
 import { encodeSnapshot } from '../storage/snapshot-store.ts'
@@ -22,17 +24,21 @@ export interface BackupSource {
   readonly wal: Wal
   /** The state after an entry that the log holds. */
   readonly state: ControlSnapshot
+  readonly outcomes: OutcomeRecord
   readonly from: { readonly id: string, readonly name: string }
   /** The code of roles on this node. */
   readonly code: ArchiveStore
 }
 
 /** Create a backup in parts of about a megabyte. */
-export async function * createBackup ({ wal, state, from, code }: BackupSource): AsyncGenerator<Buffer, void, void> {
+export async function * createBackup (source: BackupSource): AsyncGenerator<Buffer, void, void> {
+  const { wal, state, from, code } = source
+  const outcomes = source.outcomes.through(state.appliedIndex)
   const writer = new SectionWriter()
   const base = await baseOf(wal)
   yield writer.head()
-  yield writer.section('META', jsonBytes(await metaOf(wal, state, from, base)))
+  // Earlier releases ignore a new field, but would refuse a new section.
+  yield writer.section('META', jsonBytes({ ...await metaOf(wal, state, from, base), outcomes }))
   const stateBytes = await encodeSnapshot(state)
   for (let at = 0; at < stateBytes.length; at += BATCH_BYTES)
     yield writer.section('STAT', stateBytes.subarray(at, at + BATCH_BYTES))

@@ -14,12 +14,14 @@ import {
   wallMs
 } from '@hivemind/base'
 import { type Control, type ControlSnapshot, importState, nextLineage } from '@hivemind/control'
-import { openDb } from '@hivemind/db'
+import { type Db, openDb } from '@hivemind/db'
 import { renameDurably } from '@hivemind/system'
 import { type Base, openWal, type StoredEntry, type Wal } from '@hivemind/wal'
 import { encodeState } from '@hivemind/wire'
 import { chooseAddresses } from '../addresses/node-addresses.ts'
 import { errorOf } from '../errors.ts'
+import { OutcomeRecord } from '../history/outcome-record.ts'
+import { OutcomeStore } from '../history/outcome-store.ts'
 import { CODE_DIRECTORY } from '../processes/account.ts'
 import { accessRevocations, type ForcedEntry, forceConfiguration } from '../recovery/forced-configuration.ts'
 import { ArchiveStore } from '../roles/code/archive-store.ts'
@@ -73,10 +75,11 @@ export async function restoreBackup (
 ): Promise<Restored> {
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true)
     throw new HivemindError(errorOf('HIVE_BACKUP_FORMAT', `${file} is not a file`))
-  return await buildDirectory(choices, async (wal, saveState, code) => {
+  return await buildDirectory(choices, async (wal, db, code) => {
     const archives = new Set<string>()
     let meta: BackupMeta | null = null
     let held: { bytes: Buffer, control: Control } | null = null
+    let outcomes = new OutcomeRecord()
     const { done } = await checkBackup(createReadStream(file), {
       meta: async found => {
         meta = found
@@ -86,6 +89,7 @@ export async function restoreBackup (
       },
       entries: rows => append(wal, rows),
       state: async (bytes, _snapshot, control) => { held = { bytes, control } },
+      outcomes: record => { outcomes = record },
       code: (sha256, bytes) => {
         archives.add(sha256)
         code.append(sha256, code.received(sha256), bytes)
@@ -94,7 +98,8 @@ export async function restoreBackup (
     for (const sha256 of archives) await code.complete(sha256)
     const { chain, cluster } = meta as unknown as BackupMeta
     const { bytes, control } = held as unknown as { readonly bytes: Buffer, readonly control: Control }
-    await saveState({ index: control.appliedIndex, term: control.appliedTerm, bytes })
+    await new OutcomeStore({ db, wal }, outcomes, control.appliedIndex).save()
+    await db.saveSnapshot({ index: control.appliedIndex, term: control.appliedTerm, bytes })
     return { control, chain, cluster, entries: done.entries }
   })
 }
@@ -102,13 +107,13 @@ export async function restoreBackup (
 /** @throws {HivemindError} HIVE_BACKUP_TARGET, HIVE_BACKUP_DAMAGED: the target is as it was */
 export async function restoreState (file: string, choices: RestoreChoices): Promise<Restored> {
   const { chain, state } = readExport(file)
-  return await buildDirectory(choices, async (wal, saveState) => {
+  return await buildDirectory(choices, async (wal, db) => {
     const control = importState(state)
     if ('code' in control) throw damaged(control.message)
     if (control.cluster === null) throw damaged('its state belongs to no cluster')
     const base: Base = { index: control.appliedIndex, term: control.appliedTerm, chain: Buffer.from(chain, 'hex') }
     await wal.startAt(base)
-    await saveState({ index: base.index, term: base.term, bytes: encodeState(state) })
+    await db.saveSnapshot({ index: base.index, term: base.term, bytes: encodeState(state) })
     return { control, chain, cluster: control.cluster, entries: 0 }
   })
 }
@@ -119,8 +124,7 @@ interface Built {
   readonly cluster: { readonly id: string, readonly name: string }
   readonly entries: number
 }
-type SaveState = Awaited<ReturnType<typeof openDb>>['saveSnapshot']
-type Build = (wal: Wal, saveState: SaveState, code: ArchiveStore) => Promise<Built>
+type Build = (wal: Wal, db: Db, code: ArchiveStore) => Promise<Built>
 
 /** Build a temporary directory, write the forced configuration, and move the files into place. */
 async function buildDirectory (
@@ -146,7 +150,7 @@ async function buildIn (
   const db = await openDb({ directory: directory.file('db') })
   const wal = await openWal({ directory: directory.file('wal'), identity: id, waitsForRoom: false })
   try {
-    const { control, chain, cluster, entries } = await build(wal, db.saveSnapshot.bind(db), codeIn(directory))
+    const { control, chain, cluster, entries } = await build(wal, db, codeIn(directory))
     const secrets = restoreSecrets(directory, control, recoveryKey)
     const lost = [...control.members.keys()].sort()
     const mark = fingerprint([chain, id]).low

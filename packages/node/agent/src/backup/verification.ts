@@ -4,11 +4,13 @@
  *
  * A restore receives the parts as they are read, and must not use them before the end is verified.
  */
+
 import { createHash, hash } from 'node:crypto'
 import { LIMITS } from '@hivemind/base'
 import { type Control, type ControlSnapshot, importState, start } from '@hivemind/control'
 import { chainAfter, type StoredEntry } from '@hivemind/wal'
 import { decodeState, entryOf } from '@hivemind/wire'
+import { OutcomeRecord, type Outcomes, readOutcomes } from '../history/outcome-record.ts'
 import { applyRow } from '../recovery/survivor.ts'
 import {
   type BackupDone, type BackupMeta, damaged, decodeCode, decodeEntries, type Section, sectionsOf
@@ -28,12 +30,14 @@ export interface BackupReader {
   /** Consecutive entries, each with its chain hash. */
   readonly entries: (entries: readonly StoredEntry[]) => Promise<void>
   readonly state: (bytes: Buffer, snapshot: ControlSnapshot, control: Control) => Promise<void>
+  /** Which of the entries had no effect, as far as the backup tells. */
+  readonly outcomes: (record: OutcomeRecord) => void
   /** Consecutive parts of an archive with the code of a role. */
   readonly code: (sha256: string, bytes: Buffer) => void
 }
 
 export const DISCARD: BackupReader =
-  { meta: async () => {}, entries: async () => {}, state: async () => {}, code: () => {} }
+  { meta: async () => {}, entries: async () => {}, state: async () => {}, outcomes: () => {}, code: () => {} }
 
 /** @throws {HivemindError} HIVE_BACKUP_FORMAT, HIVE_BACKUP_DAMAGED */
 export async function checkBackup (
@@ -60,6 +64,7 @@ class BackupVerifier {
   #entries = 0
   /** The state rebuilt from the history; null when that does not begin with the first entry. */
   #replay: Control | null = null
+  #outcomes = new OutcomeRecord()
 
   constructor (reader: BackupReader, progress: (step: string) => void) {
     this.#reader = reader
@@ -79,12 +84,15 @@ class BackupVerifier {
   }
 
   async #start (payload: Buffer): Promise<void> {
-    this.#meta = parseMeta(payload)
+    const { meta, outcomes } = parseMeta(payload)
+    this.#meta = meta
     const { base } = this.#meta
     this.#at = base.index
     this.#term = base.term
     this.#chain = Buffer.from(base.chain, 'hex')
     this.#replay = base.index === 0 ? start() : null
+    // A replay finds every outcome, also in a backup that lists none.
+    if (this.#replay === null) this.#outcomes = new OutcomeRecord(outcomes)
     await this.#reader.meta(this.#meta)
   }
 
@@ -112,7 +120,7 @@ class BackupVerifier {
       this.#at = entry.index
       const row = { ...entry, chain: this.#chain }
       rows.push(row)
-      if (this.#replay !== null) applyRow(this.#replay, row)
+      if (this.#replay !== null) this.#outcomes.add(applyRow(this.#replay, row))
     }
     this.#entries += rows.length
     this.#progress(`entries through ${this.#at} of ${this.#meta?.index ?? 0}`)
@@ -137,6 +145,7 @@ class BackupVerifier {
     if (rebuilt !== meta.stateHash)
       throw damaged(`its history leads to the state ${rebuilt}, expected ${meta.stateHash}`)
     await this.#reader.state(bytes, snapshot, control)
+    this.#reader.outcomes(this.#outcomes)
     return { meta, done, bytes: this.#bytes, replayed: this.#replay !== null }
   }
 }
@@ -178,16 +187,17 @@ const hashOf = ({ hash: { high, low } }: Control): string =>
 const HEX_64 = /^[0-9a-f]{64}$/
 const whole = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
 
-function parseMeta (payload: Buffer): BackupMeta {
-  const meta = parseJson(payload) as Partial<BackupMeta>
+function parseMeta (payload: Buffer): { readonly meta: BackupMeta, readonly outcomes: Outcomes | undefined } {
+  const { outcomes: listed, ...meta } = parseJson(payload) as Partial<BackupMeta> & { readonly outcomes?: unknown }
+  const outcomes = listed === undefined ? undefined : readOutcomes(listed)
   const { base, index, term, epoch, lineage, chain, cluster, from, stateHash } = meta
   const fits = [base?.index, base?.term, index, term, epoch, lineage].every(whole) &&
     [base?.chain, chain].every(one => typeof one === 'string' && HEX_64.test(one)) &&
     [cluster?.id, cluster?.name, from?.id, from?.name, stateHash, meta.software, meta.createdAt].every(
       one => typeof one === 'string'
     )
-  if (!fits) throw damaged('its metadata is invalid')
-  return meta as BackupMeta
+  if (!fits || outcomes === null) throw damaged('its metadata is invalid')
+  return { meta: meta as BackupMeta, outcomes }
 }
 
 function parseDone (payload: Buffer, sectionsHash: string): BackupDone {

@@ -1,8 +1,10 @@
 /** Log entries as rows of the API. */
+
 import type { LogRow as ApiRow } from '@hivemind/api'
 import type { Epoch, Index, Term } from '@hivemind/base'
 import { type Envelope, eventIn } from '@hivemind/control'
 import { timeText } from '../os/time.ts'
+import type { Mark } from './outcome-record.ts'
 
 /** An applied entry as it is read from the log. */
 export interface LogRow {
@@ -30,6 +32,13 @@ export function rowOf ({ index, term, epoch, kind, hash, envelope }: LogRow): Ap
   const { at, txid, actor, cause, reason } = envelope
   const why = { ...cause === '' ? {} : { cause }, reason }
   return { ...place, ...payloadOf(kind, envelope), hash, at: timeText(at), txid, actor, ...why }
+}
+
+/** A row that says so if its entry had no effect, or may have had none. */
+export function markedRowOf (stored: LogRow, marks: { markOf (index: number): Mark | null }): ApiRow {
+  const row = rowOf(stored)
+  const outcome = marks.markOf(stored.index)
+  return outcome === null ? row : { ...row, outcome }
 }
 
 function payloadOf (kind: LogRow['kind'], { type, body }: Envelope): Pick<ApiRow, 'kind' | 'type' | 'payload'> {

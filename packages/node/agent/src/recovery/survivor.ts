@@ -4,16 +4,19 @@
  *
  * A data directory stays locked until it is closed, so no agent can start on it.
  */
+
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { decodeText, HivemindError, type Index, LIMITS, parseJson, index as toIndex } from '@hivemind/base'
-import { type Control, importState, start, step } from '@hivemind/control'
+import { type Control, importState, type Outcome, start, step } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import type { ReplacedVoters, ReportedEntry, SurvivorReport } from '@hivemind/kernel'
 import type { Identity } from '@hivemind/net'
 import { openWal, type StoredEntry, type Wal } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
 import { errorOf } from '../errors.ts'
+import type { OutcomeRecord } from '../history/outcome-record.ts'
+import { OutcomeStore } from '../history/outcome-store.ts'
 import { DataDirectory } from '../storage/data-directory.ts'
 import { checkAmnesia, openDatabase, readCommitted, usableSnapshot } from '../storage/startup-recovery.ts'
 import { VERSION } from '../version.ts'
@@ -31,6 +34,7 @@ export interface Survivor {
   readonly db: Db
   /** The state after its whole log, including entries that may not be committed. */
   readonly control: Control
+  readonly outcomes: OutcomeRecord
   readonly report: SurvivorReport
   readonly close: () => Promise<void>
 }
@@ -53,10 +57,10 @@ export async function openSurvivor (path: string): Promise<Survivor> {
     wal = await openWal({ directory: directory.file('wal'), identity: identity.id })
     checkAmnesia(directory, wal, db.snapshotIndex() > 0)
     const commit = await knownCommitted(db, wal)
-    const { control, replaced } = await replay(db, wal, full, commit)
+    const { control, outcomes, replaced } = await replay(db, wal, full, commit)
     const report = await reportOf({ directory, identity, wal, control }, commit, replaced)
     const opened = wal
-    return { directory, identity, wal, db, control, report, close: () => closeAll(opened, db) }
+    return { directory, identity, wal, db, control, outcomes, report, close: () => closeAll(opened, db) }
   } catch (error) {
     await closeAll(wal, db)
     throw error
@@ -78,25 +82,26 @@ async function knownCommitted (db: Db, wal: Wal): Promise<Index> {
 /** Apply the whole log, and list the voters before each configuration change that may not be committed. */
 async function replay (
   db: Db, wal: Wal, path: string, commit: Index
-): Promise<{ readonly control: Control, readonly replaced: readonly ReplacedVoters[] }> {
+): Promise<Pick<Survivor, 'control' | 'outcomes'> & { readonly replaced: readonly ReplacedVoters[] }> {
   const saved = await usableSnapshot(db, wal, [])
   const control = saved === null ? start() : importState(saved)
   if ('code' in control) throw new HivemindError(control)
   if (wal.first() > control.appliedIndex + 1)
     throw unusable(`the applied state in ${path} is missing, and its log begins only at entry ${wal.first()}`)
+  const { record: outcomes } = await OutcomeStore.open({ db, wal }, control.appliedIndex)
   const replaced: ReplacedVoters[] = []
   for await (const row of rowsOf(wal, toIndex(control.appliedIndex + 1), wal.last().index)) {
     const { voters, outgoing } = control
-    applyRow(control, row)
+    outcomes.add(applyRow(control, row))
     if (row.index > commit && row.kind === 'configuration') replaced.push({ until: row.index, voters, outgoing })
   }
   if (control.cluster === null) throw unusable(`${path} belongs to no cluster`)
-  return { control, replaced }
+  return { control, outcomes, replaced }
 }
 
 /** Apply one stored entry to a state. */
-export function applyRow (control: Control, { index, term, kind, payload }: Omit<StoredEntry, 'chain'>): void {
-  step(control, { index, term, kind, envelope: kind === 'noop' ? null : decodeEnvelope(payload) })
+export function applyRow (control: Control, { index, term, kind, payload }: Omit<StoredEntry, 'chain'>): Outcome {
+  return step(control, { index, term, kind, envelope: kind === 'noop' ? null : decodeEnvelope(payload) })
 }
 
 /** Read entries of a log, a few megabytes at a time. */

@@ -166,3 +166,22 @@ t.test('a later format has an error code of its own', async t => {
   await t.rejects(read(later), { code: 'HIVE_BACKUP_FORMAT' })
   await t.rejects(read(Buffer.from('no backup')), { code: 'HIVE_BACKUP_DAMAGED' })
 })
+
+t.test('a backup tells which entries had no effect, by its history or by its record', async t => {
+  async function marksIn (bytes: Buffer): Promise<unknown[]> {
+    let marks: unknown[] = []
+    await checkBackup(pieces(bytes, 997), {
+      ...DISCARD, outcomes: record => { marks = [record.markOf(30), record.markOf(31)] }
+    })
+    return marks
+  }
+  const baseChain = entries.slice(0, 20).reduce((before, entry) => chainAfter(before, entry), NO_CHAIN)
+  const base = { index: 20, term: 1, chain: Buffer.from(baseChain).toString('hex') }
+  const compacted = (outcomes?: object): Buffer => file([
+    ['META', jsonBytes({ ...META, base, outcomes })], ['STAT', stateBytes], ['HIST', encodeEntries(entries.slice(20))]
+  ], { entries: 20 })
+  t.strictSame(await marksIn(WHOLE), [null, null])
+  t.strictSame(await marksIn(compacted({ through: 40, runs: [[30, 30, 'refused']] })), ['refused', null])
+  t.strictSame(await marksIn(compacted()), ['unknown', 'unknown'], 'release 0.1.5 wrote no record')
+  await t.rejects(marksIn(compacted({ through: 40, runs: [[30]] })), DAMAGED)
+})

@@ -11,6 +11,7 @@ import type { LocalNode, LogRow } from '../../src/status/local-node.ts'
 /** A log whose entries have a payload of `bytes`. */
 class CountedLog implements Pick<LocalNode, 'readLog'> {
   readonly rows: LogRow[] = []
+  readonly events = { markOf: () => null, whenMarked: async () => {} }
   reads = 0
   #bytes: number
 
@@ -89,6 +90,7 @@ t.test('a failed read is repeated by the next follower', async t => {
   const log = new CountedLog(3)
   let refused = true
   const pages = new LogPages({
+    events: log.events,
     readLog: async (from, limit) => {
       if (refused) throw new HivemindError(errorOf('HIVE_LOG_COMPACTED', 'not kept'))
       return await log.readLog(from, limit)

@@ -47,7 +47,7 @@ async function perform (
   const reader = readerOf(location, options.timeout, io.env)
   try {
     if (command === 'log' && reader.summary === null && (options.follow || options.watch))
-      return await follow(reader, output, options.number, io.stop)
+      return await follow(reader, output, options.number, io.stop, text => io.stderr.write(text))
     if (options.watch) return await watch(command, words, reader, options, output, io)
     const { shown, exit, note } = await runOnce(command, words, reader, options)
     output.show(shown)

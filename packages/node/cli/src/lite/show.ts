@@ -7,7 +7,7 @@ import { exitOfStatus, severityText, stateText, statusText } from '@hivemind/com
 import {
   conditionWord, formatDuration, type Output, paint, printable, type Result, renderTable, type Style
 } from '@hivemind/command/output'
-import { rowText } from '../terminal/log-text.ts'
+import { contactText, rowText } from '../terminal/log-text.ts'
 import { rolesText } from '../terminal/roles-text.ts'
 import { VERSION } from '../version.ts'
 import type { LiteCommand } from './commands.ts'
@@ -187,12 +187,15 @@ async function showVersion (reader: Reader): Promise<LiteResult> {
 }
 
 /** Show the latest entries, and new ones until Ctrl-C. */
-export async function follow (reader: Reader, output: Output, number: number, stop: AbortSignal): Promise<number> {
+export async function follow (
+  reader: Reader, output: Output, number: number, stop: AbortSignal, remark: (text: string) => void
+): Promise<number> {
   const page = await reader.read('log-read', { query: { tail: Math.max(1, number), consistency: 'stale' } })
   const write = (row: LogRow): void => {
     output.write(`${output.form === 'table' ? rowText(row, output.style) : JSON.stringify(row)}\n`)
   }
   if (number > 0) page.items.forEach(write)
-  for await (const row of reader.follow({ from: page.page.next, signal: stop })) write(row)
+  const rows = reader.follow({ from: page.page.next, signal: stop, onStatus: status => remark(contactText(status)) })
+  for await (const row of rows) write(row)
   return EXIT.ok
 }

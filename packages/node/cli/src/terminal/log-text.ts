@@ -1,6 +1,6 @@
 /** Log entries as lines of text. */
-import type { LogRow } from '@hivemind/api'
-import { paint, printable, type Style, sign } from '@hivemind/command/output'
+import type { FollowStatus, LogRow } from '@hivemind/api'
+import { formatDuration, paint, printable, type Style, sign } from '@hivemind/command/output'
 
 const TYPE_WIDTH = 20
 
@@ -8,7 +8,9 @@ const TYPE_WIDTH = 20
 export function rowText (row: LogRow, style: Style): string {
   const at = row.at === null ? '-' : style.width === null ? row.at : row.at.slice(11, 19)
   const head = `${String(row.index).padStart(7)}  ${at.padEnd(style.width === null ? 24 : 8)}  `
-  const type = printable(row.type).padEnd(TYPE_WIDTH)
+  // After an upgrade, the outcome of every old entry is unknown, which would only be noise in a list.
+  const mark = row.outcome === 'refused' || row.outcome === 'repeated' ? ` (${row.outcome})` : ''
+  const type = (printable(row.type) + mark).padEnd(TYPE_WIDTH)
   const payload = printable(row.payload === undefined || row.payload === null ? '' : JSON.stringify(row.payload))
   const width = style.width ?? Number.POSITIVE_INFINITY
   const room = Math.max(10, width - head.length - type.length - 2)
@@ -16,3 +18,8 @@ export function rowText (row: LogRow, style: Style): string {
   const shown = payload.length <= room ? payload : payload.slice(0, Math.max(0, room - end.length)) + end
   return `${paint(style, 'dim', head)}${paint(style, row.kind === 'event' ? 'cyan' : null, type)}  ${shown}`.trimEnd()
 }
+
+/** The line for stderr when the node of a follower is cut off, or is back. */
+export const contactText = ({ stale, ageMs }: FollowStatus): string => stale
+  ? `(new entries may be missing: this node's last contact with a leader was ${formatDuration(ageMs)} ago)\n`
+  : '(this node has contact with a leader again)\n'

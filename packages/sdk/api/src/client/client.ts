@@ -3,6 +3,7 @@
  *
  * A call succeeds, fails without any effect (`changed` is `no`), or has an unknown outcome (`changed` is `unknown`).
  */
+
 import { resolveAddress } from '../address.ts'
 import { API_TIMES } from '../limits.ts'
 import type { RouteName } from '../paths.ts'
@@ -17,7 +18,7 @@ import { type Appended, Appender, type AppendOptions } from './append.ts'
 import { type AnyArgs, callRoute } from './call.ts'
 import { endpointOf } from './endpoint.ts'
 import { askRole, fitsInQuery, type RoleReply, type RoleRequest } from './role-asks.ts'
-import { exportLog, followJoining, followLog, readBackup, watchBroadcasts } from './streams.ts'
+import { exportLog, type FollowOptions, followJoining, followLog, readBackup, watchBroadcasts } from './streams.ts'
 import { Transport } from './transport.ts'
 import type { OpenedTunnel, TunnelRequest } from './tunnel-handshake.ts'
 import { type Vms, vmsOf } from './vms.ts'
@@ -48,11 +49,7 @@ export interface ReadOptions extends CallOptions {
   readonly consistency?: Consistency
 }
 
-export interface FollowOptions {
-  /** First index; by default only new entries. */
-  readonly from?: number
-  readonly signal?: AbortSignal
-}
+export type { FollowOptions }
 
 export interface ExportOptions {
   /** First index; by default the first one on disk. */
@@ -73,7 +70,12 @@ export interface LogClient {
   read (options?: ReadOptions): Promise<LogPage>
   /** One entry. */
   show (index: number, options?: CallOptions & { readonly consistency?: Consistency }): Promise<LogRow>
-  /** New entries without gaps or duplicates, even if the agent restarts. Ends when `signal` aborts. */
+  /**
+   * New entries without gaps or duplicates, even if the agent restarts. Ends when `signal` aborts. An entry with an
+   * `outcome` has not, or not surely, taken effect.
+   *
+   * @throws {HivemindError} HIVE_LOG_HISTORY_LOST if a restore has dropped what was read; HIVE_LOG_COMPACTED
+   */
   follow (options?: FollowOptions): AsyncIterableIterator<LogRow>
   /** All entries from an index to the last applied one. Throws when the stream ends early. */
   export (options?: ExportOptions): AsyncIterableIterator<LogRow>

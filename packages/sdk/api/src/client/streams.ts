@@ -1,4 +1,5 @@
 /** Streams of the API: following and exporting the log, the progress of a join, broadcasts, and backups. */
+
 import type { IncomingMessage } from 'node:http'
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
@@ -6,7 +7,7 @@ import { API_TIMES } from '../limits.ts'
 import { PATHS } from '../paths.ts'
 import type { Broadcast } from '../routes/cluster/broadcasts.ts'
 import type { Joining } from '../routes/cluster/joining.ts'
-import type { Consistency, LogRow } from '../routes/cluster/log.ts'
+import type { Consistency, FollowProgress, FollowStatus, LogRow } from '../routes/cluster/log.ts'
 import { requestFor, unreachable } from './call.ts'
 import { pause, retryDelayMs } from './deadline.ts'
 import { readLines, type ServerEvent, serverEvents } from './event-stream.ts'
@@ -19,6 +20,20 @@ export interface StreamOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+export interface FollowOptions {
+  /** First index; by default only new entries. */
+  readonly from?: number
+  /** Instead of `from`: continue after this `position` of an entry. Unlike an index, it is checked after a restore. */
+  readonly after?: string
+  /** Only entries of these types. */
+  readonly types?: readonly string[]
+  /** Called when `types` has dropped entries. Store the position, so that yours is not compacted. */
+  readonly onProgress?: (progress: FollowProgress) => void
+  /** Called when the node loses contact with the leader, so that entries may be late, and when it has contact again. */
+  readonly onStatus?: (status: FollowStatus) => void
+  readonly signal?: AbortSignal
+}
+
 /**
  * New log entries without gaps or duplicates, even if the agent restarts. Ends when a signal aborts.
  *
@@ -26,28 +41,104 @@ export interface StreamOptions {
  */
 export async function * followLog (
   transport: Transport,
-  options: StreamOptions,
+  options: FollowOptions,
   closing: AbortSignal
 ): AsyncGenerator<LogRow, void, void> {
   const stop = joined(options.signal, closing)
-  let next = options.from ?? null
+  const cursor = new LogCursor(options)
   for (let attempt = 0; !stop.aborted; attempt++) {
-    const path = next === null ? PATHS['log-follow'].path : `${PATHS['log-follow'].path}?from=${next}` as const
+    let isInCursor = false
     try {
-      for await (const { event, data } of events(transport, path, stop)) {
-        if (event === 'start') next ??= (JSON.parse(data) as { next: number }).next
-        if (event !== 'entry') continue
-        const row = JSON.parse(data) as LogRow
-        if (next !== null && row.index < next) continue
-        if (next !== null && row.index > next) break
-        next = row.index + 1
+      for await (const event of eventsIn(await openLog(transport, cursor, stop))) {
+        isInCursor = true
+        const row = cursor.take(event)
+        isInCursor = false
+        if (row === 'gap') break
+        if (row === null) continue
         attempt = 0
         yield row
       }
     } catch (fault) {
       await throwIfFinal(transport, fault, stop)
+      if (isInCursor) throw fault // A function of the caller has failed, which no new connection mends.
     }
     if (!stop.aborted) await pause(retryDelayMs(attempt, API_TIMES.backoffMs, API_TIMES.backoffMsMax), stop)
+  }
+}
+
+/** An agent before 0.1.6 refuses the query as a whole, and is then followed by index. */
+async function openLog (transport: Transport, cursor: LogCursor, stop: AbortSignal): Promise<IncomingMessage> {
+  try {
+    return await open(transport, cursor.path(), 'text/event-stream', stop)
+  } catch (fault) {
+    if (!(fault instanceof HivemindError) || !fault.message.startsWith('query:')) throw fault
+    const path = cursor.plainPath()
+    if (path !== null) return await open(transport, path, 'text/event-stream', stop)
+    const message = 'this agent is older than 0.1.6, and cannot check a position'
+    throw new HivemindError({ ...fault.details, message, hint: 'Upgrade it, or ask a node that is upgraded.' })
+  }
+}
+
+/** Where a follower of the log stands: what it asks for when it connects, and what it makes of each event. */
+class LogCursor {
+  readonly #options: FollowOptions
+  #next: number | undefined
+  #position: string | undefined
+  #hasStarted = false
+  #isStale = false
+
+  constructor (options: FollowOptions) {
+    this.#options = options
+    this.#next = options.from
+    this.#position = options.after
+  }
+
+  path (): string {
+    const from = this.#hasStarted && this.#position !== undefined ? undefined : this.#next
+    const query = { from, after: this.#position, positions: 'true', type: this.#options.types?.join() }
+    return requestFor('log-follow', { query }).path
+  }
+
+  /** The request for an agent that knows no positions; null if the caller relies on one. */
+  plainPath (): string | null {
+    return this.#options.after === undefined ? requestFor('log-follow', { query: { from: this.#next } }).path : null
+  }
+
+  /** @returns the entry for the caller, if the event has one; `gap` if the connection has left entries out */
+  take ({ event, data }: ServerEvent): LogRow | 'gap' | null {
+    if (event === 'entry') return this.#takeEntry(JSON.parse(data) as LogRow)
+    if (event === 'start') this.#takeStart(JSON.parse(data))
+    if (event === 'progress') this.#takeProgress(JSON.parse(data) as FollowProgress)
+    if (event === 'status') this.#takeStatus(JSON.parse(data) as FollowStatus)
+    return null
+  }
+
+  #takeEntry (row: LogRow): LogRow | 'gap' | null {
+    const { types } = this.#options
+    const expected = this.#next ?? row.index
+    if (row.index < expected) return null
+    if (row.index > expected && types === undefined) return 'gap'
+    this.#next = row.index + 1
+    this.#position = row.position
+    return types === undefined || types.includes(row.type) ? row : null
+  }
+
+  #takeStart ({ next, position }: { readonly next: number, readonly position?: string }): void {
+    this.#hasStarted = true
+    this.#next ??= next
+    this.#position ??= position
+  }
+
+  #takeProgress (progress: FollowProgress): void {
+    this.#next = progress.index + 1
+    this.#position = progress.position
+    this.#options.onProgress?.(progress)
+  }
+
+  #takeStatus (status: FollowStatus): void {
+    if (status.stale === this.#isStale) return
+    this.#isStale = status.stale
+    this.#options.onStatus?.(status)
   }
 }
 
@@ -157,7 +248,10 @@ async function * events (
   path: string,
   stop: AbortSignal
 ): AsyncGenerator<ServerEvent, void, void> {
-  const response = await open(transport, path, 'text/event-stream', stop)
+  yield * eventsIn(await open(transport, path, 'text/event-stream', stop))
+}
+
+async function * eventsIn (response: IncomingMessage): AsyncGenerator<ServerEvent, void, void> {
   const silence = setTimeout(
     () => response.destroy(new Error(`no data for ${API_TIMES.silenceMs} ms`)),
     API_TIMES.silenceMs

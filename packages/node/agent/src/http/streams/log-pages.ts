@@ -1,29 +1,47 @@
 /**
- * Pages of the log, shared by its followers: those at the same entry use one disk read and one encoding.
+ * Pages of the log, shared by its followers: those at the same entry, and with the same form, use one disk read and
+ * one encoding.
  *
  * Applied entries never change, so a cached page stays valid; only the size of the cache is limited.
  */
+import type { FollowProgress } from '@hivemind/api'
 import { index } from '@hivemind/base'
-import { rowOf } from '../../history/log-rows.ts'
+import { markedRowOf } from '../../history/log-rows.ts'
+import { positionOf } from '../../history/position.ts'
 import type { LocalNode } from '../../status/local-node.ts'
 import { eventText } from './streamed.ts'
 
 /** Rows as server-sent events, and the index that follows them. Without rows that is the requested index. */
-export interface Page { readonly bytes: Uint8Array, readonly next: number }
+export interface Page {
+  readonly bytes: Uint8Array
+  readonly next: number
+  /** The last entry of the page, if the filter has dropped it. */
+  readonly dropped: FollowProgress | null
+  /** False if it marks an outcome as unknown, which this node may still learn. */
+  readonly isFinal: boolean
+}
+
+/** What a follower has asked for. Without types, it gets every entry. */
+export interface PageForm { readonly hasPositions: boolean, readonly types: readonly string[] | null }
+const PLAIN: PageForm = { hasPositions: false, types: null }
+
+type Source = Pick<LocalNode, 'readLog'> & { readonly events: Pick<LocalNode['events'], 'markOf' | 'whenMarked'> }
 
 /** The number of rows that an export or a follower reads from disk at a time. */
 export const CHUNK_ROWS = 256
 /** Limit of the cache, which serves followers that read the same page a little later. */
 const CACHED_BYTES_MAX = 4 * 1024 * 1024
+/** A filter can leave pages empty, so their number needs a limit too. */
+const CACHED_PAGES_MAX = 1_024
 
 export class LogPages {
-  readonly #node: Pick<LocalNode, 'readLog'>
-  /** Both by first index; the oldest cached page comes first. */
-  readonly #reading = new Map<number, Promise<Page>>()
-  readonly #cached = new Map<number, Page>()
+  readonly #node: Source
+  /** Both by first index and form; the oldest cached page comes first. */
+  readonly #reading = new Map<string, Promise<Page>>()
+  readonly #cached = new Map<string, Page>()
   #cachedBytes = 0
 
-  constructor (node: Pick<LocalNode, 'readLog'>) { this.#node = node }
+  constructor (node: Source) { this.#node = node }
 
   /**
    * Get the page that begins at an index.
@@ -31,40 +49,52 @@ export class LogPages {
    * @param end - last index that may be read; a page that is being read for another follower may end earlier
    * @throws {HivemindError} HIVE_LOG_COMPACTED below the first kept entry
    */
-  async from (first: number, end: number): Promise<Page> {
-    const cached = this.#cached.get(first)
+  async from (first: number, end: number, form: PageForm = PLAIN): Promise<Page> {
+    const key = `${first} ${form.hasPositions} ${form.types ?? ''}`
+    const cached = this.#cached.get(key)
     if (cached !== undefined && cached.next > Math.min(end, first + CHUNK_ROWS - 1)) return cached
-    const inProgress = this.#reading.get(first)
+    const inProgress = this.#reading.get(key)
     if (inProgress !== undefined) return await inProgress
-    const reading = this.#read(first, end)
-    this.#reading.set(first, reading)
+    const reading = this.#read(first, end, form)
+    this.#reading.set(key, reading)
     try {
       const page = await reading
-      if (page.next > first) this.#cache(first, page)
+      if (page.next > first && page.isFinal) this.#cache(key, page)
       return page
     } finally {
-      this.#reading.delete(first)
+      this.#reading.delete(key)
     }
   }
 
-  async #read (first: number, end: number): Promise<Page> {
+  async #read (first: number, end: number, { hasPositions, types }: PageForm): Promise<Page> {
+    const { events } = this.#node
     const rows = await this.#node.readLog(index(first), Math.min(CHUNK_ROWS, end - first + 1))
-    const text = rows.map(row => eventText('entry', rowOf(row), row.index)).join('')
-    return { bytes: Buffer.from(text), next: first + rows.length }
+    const unmarked = rows.find(row => events.markOf(row.index) === 'unknown')
+    if (unmarked !== undefined) await events.whenMarked(unmarked.index)
+    let text = ''
+    let dropped: Page['dropped'] = null
+    for (const stored of rows) {
+      const row = markedRowOf(stored, events)
+      const position = positionOf(row.index, row.hash)
+      if (hasPositions) row.position = position
+      dropped = types === null || types.includes(row.type) ? null : { index: row.index, position }
+      if (dropped === null) text += eventText('entry', row, row.position ?? row.index)
+    }
+    return { bytes: Buffer.from(text), next: first + rows.length, dropped, isFinal: unmarked === undefined }
   }
 
-  #cache (first: number, page: Page): void {
-    this.#drop(first)
-    this.#cached.set(first, page)
+  #cache (key: string, page: Page): void {
+    this.#drop(key)
+    this.#cached.set(key, page)
     this.#cachedBytes += page.bytes.length
     for (const oldest of this.#cached.keys()) {
-      if (this.#cachedBytes <= CACHED_BYTES_MAX) return
+      if (this.#cachedBytes <= CACHED_BYTES_MAX && this.#cached.size <= CACHED_PAGES_MAX) return
       this.#drop(oldest)
     }
   }
 
-  #drop (first: number): void {
-    this.#cachedBytes -= this.#cached.get(first)?.bytes.length ?? 0
-    this.#cached.delete(first)
+  #drop (key: string): void {
+    this.#cachedBytes -= this.#cached.get(key)?.bytes.length ?? 0
+    this.#cached.delete(key)
   }
 }

@@ -15,7 +15,7 @@ export class Streamed {
 }
 
 /** One event. JSON has no line breaks, so its data is one line. */
-export const eventText = (event: string, item: unknown, id?: number): string =>
+export const eventText = (event: string, item: unknown, id?: number | string): string =>
   `${id === undefined ? '' : `id: ${id}\n`}event: ${event}\ndata: ${JSON.stringify(item)}\n\n`
 
 /** A comment, which clients ignore; writing it finds dead connections. */

@@ -3,10 +3,10 @@
  * Method: entries are appended while streams are read and cut, and while the server restarts.
  */
 import { connect as dial } from 'node:net'
-import { connect } from '@hivemind/api'
+import { connect, errorOf, type FollowProgress } from '@hivemind/api'
 import t from 'tap'
 import { FakeNode, joiningView } from '../fixtures/fake-node.ts'
-import { newSocketPath, startServer } from '../fixtures/server.ts'
+import { newSocketPath, raw, startServer } from '../fixtures/server.ts'
 
 const numbers = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, at) => from + at)
 
@@ -93,6 +93,45 @@ t.test('a follower ends when its signal is aborted, and the server closes the st
   t.same(seen, [1, 2])
   while (node.followers > 0) await new Promise(setImmediate)
   t.equal(node.followers, 0)
+})
+
+t.test('a filtered follower gets its types with their marks, and continues from its progress', async t => {
+  const { client, node } = await startServer(t)
+  node.event('a', 3)
+  node.event('other', 4)
+  node.event('b', 5, errorOf('HIVE_API_FORBIDDEN', 'fenced'))
+  node.event('other', 6)
+  const progress = Promise.withResolvers<FollowProgress>()
+  const stop = new AbortController()
+  void progress.promise.then(() => stop.abort())
+  const rows = client.log.follow({ from: 1, types: ['a', 'b'], onProgress: progress.resolve, signal: stop.signal })
+  const seen: unknown[] = []
+  for await (const row of rows) seen.push([row.index, row.outcome])
+  t.strictSame(seen, [[3, undefined], [5, 'refused']])
+  t.equal((await client.log.follow({ from: 1 }).next()).value.index, 1, 'other followers get other pages')
+  node.event('a', 7)
+  t.equal((await client.log.follow({ after: (await progress.promise).position }).next()).value.index, 7)
+  t.equal((await client.log.show(5)).outcome, 'refused')
+})
+
+t.test('an index beyond the end is refused if it was received, or the cluster was restored', async t => {
+  const { client, node, socketPath } = await startServer(t)
+  const resumed = await raw({ socketPath }, 'GET', '/v1/log/follow', { headers: { 'last-event-id': '3' } })
+  t.equal(JSON.parse(resumed.text).code, 'HIVE_LOG_HISTORY_LOST')
+  const future = client.log.follow({ from: 4 }).next()
+  while (node.followers < 1) await new Promise(setImmediate)
+  for (const at of [3, 4]) node.event('tick', at)
+  t.equal((await future).value.index, 4)
+  node.change({ lineage: 1 })
+  await t.rejects(client.log.follow({ from: 6 }).next(), { code: 'HIVE_LOG_HISTORY_LOST' })
+})
+
+t.test('a follower with bad options, or with a function that throws, fails', async t => {
+  const { client } = await startServer(t)
+  for (const options of [{ after: '2' }, { after: '0-000000000000', from: 1 }, { types: [] }, { types: ['a b'] }])
+    await t.rejects(client.log.follow(options).next(), { code: 'HIVE_API_BAD_REQUEST' })
+  const onProgress = (): never => { throw new Error('no space') }
+  await t.rejects(client.log.follow({ from: 1, types: ['a'], onProgress }).next(), /no space/)
 })
 
 t.test('following a missing agent fails at once', async t => {

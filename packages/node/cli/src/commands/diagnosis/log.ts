@@ -12,7 +12,7 @@ import {
   terminalText, warnIfStale
 } from '@hivemind/command/output'
 import { lacksRoute } from '../../compat.ts'
-import { rowText } from '../../terminal/log-text.ts'
+import { contactText, rowText } from '../../terminal/log-text.ts'
 
 /** Events in one request. */
 const BATCH = 256
@@ -218,9 +218,13 @@ async function followRows (
   from: number,
   type: string | undefined
 ): Promise<ExitCode> {
-  for await (const row of client.log.follow({ from, signal: context.io.stop })) {
-    if (type === undefined || row.type === type) writeRow(context, row)
-  }
+  const rows = client.log.follow({
+    from,
+    ...type !== undefined && { types: [type] },
+    onStatus: status => context.io.stderr.write(contactText(status)),
+    signal: context.io.stop
+  })
+  for await (const row of rows) writeRow(context, row)
   return EXIT.ok
 }
 
@@ -254,6 +258,7 @@ export const logShow = defineCommand({
       ['epoch', String(row.epoch)],
       ['kind', row.kind],
       ['type', printable(row.type)],
+      ...row.outcome === undefined ? [] : [['outcome', printable(row.outcome)] as const],
       ['at', ageText(style, row.at)],
       ['actor', printable(row.actor ?? '-')],
       ['txid', row.txid ?? '-'],

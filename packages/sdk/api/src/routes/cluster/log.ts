@@ -28,9 +28,25 @@ const logRow = z.object({
     description: 'Index or transaction ID of the entry that led to this one, the task or cron job, or removed ' +
       'KIND/NAME.'
   }),
-  reason: z.string()
+  reason: z.string(),
+  outcome: z.enum(['refused', 'repeated', 'unknown']).optional().meta({
+    description: 'Absent if the entry took effect, and in an export. A refused entry and the second copy of a ' +
+      'repeated command had no effect. It is unknown for an entry of which this node has no record.'
+  }),
+  position: z.string().optional().meta({ description: 'In a stream with positions: the value for `after`.' })
 }).meta({ id: 'LogRow' })
 export type LogRow = z.output<typeof logRow>
+
+/** How far a filtered stream has read. */
+export interface FollowProgress { readonly index: number, readonly position: string }
+
+/** Whether the node of a stream is cut off, and the time since its last contact with a leader. */
+export interface FollowStatus { readonly stale: boolean, readonly ageMs: number }
+
+const typeList = z.string().max(4_096).refine(
+  text => text.split(',').every(type => eventType.safeParse(type).success),
+  'expected types of entries, separated by commas'
+)
 
 const logPage = list('LogRowList', logRow).extend({
   page: z.object({
@@ -106,16 +122,20 @@ export const routes = {
   },
 
   'log-follow': {
-    about: 'Stream new entries of the log. The event ID is the index; Last-Event-ID resumes after it.',
+    about: 'Stream new entries of the log. The event ID is the index or the position; Last-Event-ID resumes after it.',
     method: 'GET', path: '/v1/log/follow',
     permission: 'viewer',
     query: z.strictObject({
       from: queryNumber(1, Number.MAX_SAFE_INTEGER).optional()
-        .meta({ description: 'First index. The default is the next new entry.' })
+        .meta({ description: 'First index. The default is the next new entry.' }),
+      after: z.string().max(64).optional()
+        .meta({ description: 'Instead of `from`: continue after this position. It implies `positions`.' }),
+      positions: z.enum(['true', 'false']).optional().meta({ description: 'Use positions as event IDs.' }),
+      type: typeList.optional().meta({ description: 'Send only entries of these types, separated by commas.' })
     }),
     response: logRow,
     stream: { media: 'text/event-stream', row: logRow, when: 'always' },
-    errors: [...LEADER_ERRORS, 'HIVE_LOG_COMPACTED']
+    errors: [...LEADER_ERRORS, 'HIVE_LOG_COMPACTED', 'HIVE_LOG_HISTORY_LOST', 'HIVE_API_NOT_KNOWN']
   },
 
   'log-search': {

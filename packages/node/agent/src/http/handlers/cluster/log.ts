@@ -1,17 +1,21 @@
 /** The handlers for the replicated log: append events, and read, follow and search its entries. */
+
 import {
-  API_TIMES, API_VERSION, type AppendResult, type Consistency, checkEvent, errorOf, isObject, type LogPage, type LogRow
+  API_VERSION, type AppendResult, type Consistency, checkEvent, errorOf, isObject, type LogPage, type LogRow
 } from '@hivemind/api'
 import { HivemindError, type Index, index } from '@hivemind/base'
 import type { ProposeResult } from '@hivemind/kernel'
-import { rowOf } from '../../../history/log-rows.ts'
+import { markedRowOf, rowOf } from '../../../history/log-rows.ts'
+import { readPosition } from '../../../history/position.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
 import { problemOf } from '../../../status/problem-details.ts'
 import { metaOf } from '../../../status/status.ts'
-import { type AnyCall, accepts, type Call, type HandlersOf, list, type Service } from '../../call/call.ts'
-import { catchUp, draft, propose } from '../../call/write-commands.ts'
+import { type AnyCall, accepts, type Call, type HandlersOf, list } from '../../call/call.ts'
+import { proposeEvents } from '../../call/repeated-events.ts'
+import { catchUp, draft } from '../../call/write-commands.ts'
 import { CHUNK_ROWS } from '../../streams/log-pages.ts'
-import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'
+import { LogStream, type StreamStart } from '../../streams/log-stream.ts'
+import { Streamed } from '../../streams/streamed.ts'
 
 const PAGE_ROWS = 100
 /** Reads for one page when a filter drops most rows. The page then says where to continue. */
@@ -36,7 +40,7 @@ export const handlers: HandlersOf<'log'> = {
         { reason, session, sequence: session === '' ? 0 : sequence + at }
       )
     )
-    const results = await propose(call, drafts)
+    const results = await proposeEvents(call, drafts)
     const items = results.map(result => resultOf(result, call.request.id))
     return { apiVersion: API_VERSION, kind: 'AppendResultList', items, meta: metaOf(call, 'linearizable') }
   },
@@ -55,11 +59,15 @@ export const handlers: HandlersOf<'log'> = {
     return { ...list(call, 'LogRowList', rows, consistency), page: { first, next, end } } satisfies LogPage
   },
 
-  'log-follow' (call) {
-    const { node } = call
-    const from = lastEventId(call) ?? call.query.from ?? node.readableIndex() + 1
-    checkKept(node, from)
-    return new Streamed('text/event-stream', disconnected => entryEvents(call, from, disconnected))
+  async 'log-follow' (call) {
+    const { query } = call
+    if (query.after !== undefined && query.from !== undefined)
+      throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', 'after and from cannot be used together'))
+    const last = lastEventId(call) ?? query.after
+    const hasPositions = query.positions === 'true' || query.after !== undefined || typeof last === 'string'
+    const form = { hasPositions, types: query.type?.split(',') ?? null }
+    const stream = new LogStream(call, form, await startOf(call, last, hasPositions))
+    return new Streamed('text/event-stream', disconnected => stream.pieces(disconnected))
   },
 
   async 'log-search' (call) {
@@ -77,7 +85,7 @@ export const handlers: HandlersOf<'log'> = {
       const named = resource?.name
         ? { object: resource.kind ? `${resource.kind}/${resource.name}` : resource.name }
         : {}
-      for (const row of (await node.readLog(index, 1)).map(one => rowOf(one))) {
+      for (const row of (await node.readLog(index, 1)).map(one => markedRowOf(one, node.events))) {
         const member = removed.get(Object(row.payload).member)
         items.push({ ...row, ...named, ...member !== undefined && { member } })
       }
@@ -95,7 +103,8 @@ export const handlers: HandlersOf<'log'> = {
     if (stored === undefined) {
       throw new HivemindError(errorOf('HIVE_NOT_FOUND', `the log has no entry ${at}; its last applied one is ${end}`))
     }
-    return { apiVersion: API_VERSION, kind: 'LogRow', item: rowOf(stored), meta: metaOf(call, consistency) }
+    const item = markedRowOf(stored, call.node.events)
+    return { apiVersion: API_VERSION, kind: 'LogRow', item, meta: metaOf(call, consistency) }
   }
 }
 
@@ -119,7 +128,7 @@ async function readRows (
     const wanted = type === undefined ? limit : FILTER_READ_ROWS
     for (const stored of await node.readLog(index(next), Math.min(wanted, end - next + 1))) {
       if (rows.length === limit) break
-      const row = rowOf(stored)
+      const row = markedRowOf(stored, node.events)
       if (type === undefined || row.type === type) rows.push(row)
       next = stored.index + 1
     }
@@ -127,7 +136,7 @@ async function readRows (
   return { rows, next }
 }
 
-/** All rows that are applied now, as NDJSON. */
+/** All rows that are applied now, as NDJSON. They have no marks, so that the exports of all nodes are equal. */
 function exportRows ({ node }: Call<'log-read'>, given: number | undefined): Streamed {
   const from = given ?? node.firstIndex()
   checkKept(node, from)
@@ -171,37 +180,41 @@ function idsOf (node: LocalNode, object: string): readonly string[] {
   ].map(({ id }) => id)
 }
 
-/** The last id that a reconnecting client received. It has priority over `from`. */
-function lastEventId ({ request }: Call<'log-follow'>): number | null {
-  const given = request.headers['last-event-id']
-  if (given === undefined) return null
-  if (typeof given === 'string' && /^[0-9]{1,15}$/.test(given)) return Number(given) + 1
-  throw new HivemindError(
-    errorOf('HIVE_API_BAD_REQUEST', `header last-event-id is "${String(given).slice(0, 40)}"; expected an index`)
-  )
+/** The last index or position that a reconnecting client received. It has priority over the query. */
+function lastEventId ({ request }: Call<'log-follow'>): number | string | undefined {
+  const given = request.headers['last-event-id']?.toString()
+  if (given === undefined || readPosition(given) !== null) return given
+  if (/^[0-9]{1,15}$/.test(given)) return Number(given)
+  const message = `header last-event-id is "${given.slice(0, 40)}"; expected an index or a position`
+  throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', message))
 }
 
-async function * entryEvents (
-  { node, logPages }: Service, from: number, disconnected: AbortSignal
-): AsyncGenerator<string | Uint8Array, void, void> {
-  const newEntries = new AutoResetEvent()
-  const unsubscribe = node.onApplied(newEntries.set)
-  disconnected.addEventListener('abort', newEntries.set)
+/** @throws {HivemindError} HIVE_LOG_HISTORY_LOST, HIVE_LOG_COMPACTED */
+async function startOf (
+  call: Call<'log-follow'>, last: number | string | undefined, hasPositions: boolean
+): Promise<StreamStart> {
+  const { node, query, deadlineMs } = call
+  if (typeof last === 'string')
+    return { next: checkKept(node, await node.events.check(last, deadlineMs) + 1), position: last }
+  const next = checkKept(node, last === undefined ? query.from ?? node.readableIndex() + 1 : last + 1)
+  const before = index(next - 1)
+  if (before > node.readableIndex()) await checkBeyondEnd(call, before, last !== undefined)
+  if (!hasPositions || before > node.readableIndex()) return { next }
+  return { next, position: await node.events.positionAt(before) }
+}
+
+/**
+ * An index names no history, so its loss shows only while the log is shorter. Clients of 0.1.5 resume with `from`. In a
+ * cluster that was never restored or recovered, that may also name a future entry, and a reader needs no quorum.
+ *
+ * @param wasReceived - whether the client says that it has got this entry
+ */
+async function checkBeyondEnd ({ node, deadlineMs }: AnyCall, entry: Index, wasReceived: boolean): Promise<void> {
+  const wasRestored = node.view().lineage > 0
+  if (!wasRestored && !wasReceived) return
   try {
-    yield eventText('start', { next: from })
-    let next = from
-    while (!disconnected.aborted) {
-      const end = node.readableIndex()
-      while (next <= end && !disconnected.aborted) {
-        const page = await logPages.from(next, end)
-        if (page.next === next) break
-        yield page.bytes
-        next = page.next
-      }
-      if (!await newEntries.wait(API_TIMES.heartbeatMs)) yield HEARTBEAT
-    }
-  } finally {
-    unsubscribe()
-    disconnected.removeEventListener('abort', newEntries.set)
+    await node.events.positionAt(entry, deadlineMs)
+  } catch (error) {
+    if (wasRestored || !(error instanceof HivemindError) || error.code === 'HIVE_LOG_HISTORY_LOST') throw error
   }
 }

@@ -1,0 +1,44 @@
+/**
+ * Finds an event that reuses the session and sequence number of a different one. A session remembers only where its
+ * commands were applied, so the agent compares the event with the entry there.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { errorOf } from '@hivemind/api'
+import { type ErrorDetails, HivemindError, type Index } from '@hivemind/base'
+import type { Draft } from '@hivemind/control'
+import type { ProposeResult } from '@hivemind/kernel'
+import type { AnyCall } from './call.ts'
+import { propose } from './write-commands.ts'
+
+/** As `propose`, but a repetition that differs is refused. A first attempt neither waits nor reads for this. */
+export async function proposeEvents (call: AnyCall, drafts: readonly Draft[]): Promise<readonly ProposeResult[]> {
+  const appliedBefore = call.node.readableIndex()
+  const endMs = performance.now() + call.deadlineMs
+  const results = await propose(call, drafts)
+  // A leader of 0.1.5 marks no repetition, but an entry that was here before the request must be one.
+  const isRepeated = (result: ProposeResult): result is ProposeResult & { readonly type: 'applied' } =>
+    result.type === 'applied' && (result.repeated === true || result.index <= appliedBefore)
+  if (!results.some(isRepeated)) return results
+  const checked: ProposeResult[] = []
+  for (const [nth, result] of results.entries()) {
+    const error = isRepeated(result) ? await compare(call, drafts[nth] as Draft, result.index, endMs) : null
+    checked.push(error === null ? result : { type: 'refused', error })
+  }
+  return checked
+}
+
+/** @returns null if the entry has the same event, or was compacted, so that the answer of the session stands */
+async function compare ({ node }: AnyCall, draft: Draft, index: Index, endMs: number): Promise<ErrorDetails | null> {
+  const used = `sequence ${draft.sequence} of session ${draft.session} was used for entry ${index}`
+  try {
+    await node.waitForApplied(index, Math.max(1, endMs - performance.now()))
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    return errorOf('HIVE_UNKNOWN_OUTCOME', `${used}, which has not reached this node yet`)
+  }
+  if (index < node.firstIndex()) return null
+  const [row] = await node.readLog(index, 1)
+  // The entry has passed through JSON, which turns -0 into 0.
+  if (isDeepStrictEqual(row?.envelope?.body, JSON.parse(JSON.stringify(draft.body)))) return null
+  return errorOf('HIVE_SESSION_REUSED', `${used}, which has another type or payload`)
+}

@@ -1,0 +1,77 @@
+/** The stream of `/v1/log/follow`: entries, the progress of a filter, and whether this node is cut off. */
+import { API_TIMES, type FollowProgress, type FollowStatus } from '@hivemind/api'
+import { metaOf, type StatusSource } from '../../status/status.ts'
+import type { LogPages, PageForm } from './log-pages.ts'
+import { AutoResetEvent, eventText, HEARTBEAT } from './streamed.ts'
+
+/** A reader may store each report of progress, so there are few. */
+const PROGRESS_MS = 1_000
+
+/** The first index, and the position before it if the reader has asked for positions and that entry exists. */
+export interface StreamStart { readonly next: number, readonly position?: string }
+
+type Source = StatusSource & { readonly logPages: LogPages }
+
+export class LogStream {
+  readonly #source: Source
+  readonly #form: PageForm
+  readonly #start: StreamStart
+  /** The last entry that the filter has dropped, unless the reader has got it or a later one. */
+  #unreported: FollowProgress | null = null
+  #reportedAtMs = Number.NEGATIVE_INFINITY
+  /** What the reader believes. One with positions is always told, since it may remember an earlier connection. */
+  #isStale: boolean | null
+
+  constructor (source: Source, form: PageForm, start: StreamStart) {
+    this.#source = source
+    this.#form = form
+    this.#start = start
+    this.#isStale = form.hasPositions ? null : false
+  }
+
+  async * pieces (disconnected: AbortSignal): AsyncGenerator<string | Uint8Array, void, void> {
+    const { node, logPages } = this.#source
+    const newEntries = new AutoResetEvent()
+    const unsubscribe = node.onApplied(newEntries.set)
+    disconnected.addEventListener('abort', newEntries.set)
+    try {
+      yield eventText('start', this.#start, this.#start.position)
+      let { next } = this.#start
+      while (!disconnected.aborted) {
+        const notices = this.#changedStatus() + this.#dueProgress()
+        if (notices !== '') yield notices
+        const end = node.readableIndex()
+        const page = next <= end ? await logPages.from(next, end, this.#form) : null
+        if (page !== null && page.next > next) {
+          if (page.bytes.length > 0) yield page.bytes
+          next = page.next
+          this.#unreported = page.dropped
+        } else if (!await newEntries.wait(this.#unreported === null ? API_TIMES.heartbeatMs : PROGRESS_MS)) {
+          yield this.#isStale || this.#hasStatusChanged() ? this.#status() : HEARTBEAT
+        }
+      }
+    } finally {
+      unsubscribe()
+      disconnected.removeEventListener('abort', newEntries.set)
+    }
+  }
+
+  /** A node is degraded only after a while without a leader, so an ordinary election is not reported. */
+  #hasStatusChanged (): boolean { return this.#source.node.clusterStatus().degraded !== this.#isStale }
+
+  #changedStatus (): string { return this.#hasStatusChanged() ? this.#status() : '' }
+
+  #status (): string {
+    const { degraded, ageMs } = metaOf(this.#source)
+    this.#isStale = degraded
+    return eventText('status', { stale: degraded, ageMs } satisfies FollowStatus)
+  }
+
+  #dueProgress (): string {
+    const progress = this.#unreported
+    if (progress === null || performance.now() < this.#reportedAtMs + PROGRESS_MS) return ''
+    this.#unreported = null
+    this.#reportedAtMs = performance.now()
+    return eventText('progress', progress, this.#form.hasPositions ? progress.position : progress.index)
+  }
+}

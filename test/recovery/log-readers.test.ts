@@ -1,0 +1,121 @@
+/**
+ * Goal: a reader of the log learns of refused entries, of a node that is cut off, and of a lost history, and the
+ * clients and agents of 0.1.5 work with today's. Method: real agents, a backup and its restore.
+ */
+import { join } from 'node:path'
+import type { Client, LogRow } from '@hivemind/api'
+import t from 'tap'
+import { type Agent, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
+import { oldRelease, RELEASES } from '../support/old-release.ts'
+
+const old = oldRelease(RELEASES['0.1.5'])
+const withOld = { skip: old === null && 'the history does not contain the commit' }
+const fleet = new Fleet({}, name => name === 'old' && old !== null ? { hivemind: old.hivemind } : {})
+t.teardown(() => fleet.stop())
+
+const LOST = { code: 'HIVE_LOG_HISTORY_LOST' }
+const file = join(fleet.directory, 'x.hivebak')
+const a = await fleet.init('a')
+let refused = 0
+
+async function firstOf (rows: AsyncIterable<LogRow>): Promise<LogRow> {
+  for await (const row of rows) return row
+  throw new Error('the stream has ended')
+}
+
+/** @returns the last of the events, as a follower gets it */
+async function appendEvents ({ client: { log } }: Agent, type: string, count: number): Promise<LogRow> {
+  const results = await Promise.all(Array.from({ length: count }, (_, payload) => log.append({ type, payload })))
+  return await firstOf(log.follow({ from: Math.max(...results.map(({ index }) => index)) }))
+}
+
+async function marksOn ({ client }: Agent): Promise<unknown[]> {
+  return [(await client.log.show(1)).outcome, (await client.log.show(refused)).outcome]
+}
+
+async function oldClient ({ dataDir }: Agent): Promise<Client> {
+  const { connect } = await import(join(old?.root ?? '', 'node_modules/@hivemind/api/dist/index.js'))
+  const client: Client = connect({ dataDirectory: dataDir })
+  t.teardown(() => client.close())
+  return client
+}
+
+t.test('the mark of a refused entry outlasts a snapshot, and reaches a node that never applied it', async t => {
+  let round = 0
+  refused = await until('two claims of one key to reach the log', async () => {
+    const key = `seat-${round++}`
+    await Promise.allSettled([...'abcdefghijkl'].map(holder => a.client.call('key-claim', { body: { key, holder } })))
+    return (await a.client.log.read({ tail: 12 })).items.find(row => row.outcome === 'refused')?.index ?? null
+  })
+  await appendEvents(a, 'early', 1_500)
+  await until('a snapshot', async () => (await a.client.status()).snapshotIndex >= 1_000)
+  await fleet.kill('a')
+  await fleet.start('a')
+  t.strictSame(await marksOn(a), [undefined, 'refused'])
+  const b = await fleet.join('b', 'a')
+  await until('b to have the record', async () => !(await marksOn(b)).includes('unknown'))
+  t.strictSame(await marksOn(b), [undefined, 'refused'])
+  t.match((await fleet.run('b', ['log', 'tail', '--from', String(refused), '-n', '1'])).stdout, 'key-claimed (refused)')
+})
+
+t.test('a sequence number takes one event, also if two arrive at once', async t => {
+  async function send (sequence: number, payload: object): Promise<string | undefined> {
+    const body = { session: 'shop', sequence, events: [{ type: 'ordered', payload }] }
+    const [result] = (await fleet.agent('b').client.call('log-append', { body })).items
+    return result?.type === 'refused' ? result.problem.code : result?.type
+  }
+  t.equal(await send(1, { id: 1, cents: 5 }), 'appended')
+  t.equal(await send(1, { cents: 5, id: 1 }), 'appended')
+  t.equal(await send(1, { id: 2, cents: 5 }), 'HIVE_SESSION_REUSED')
+  const rivals = await Promise.all([send(2, { id: 3 }), send(2, { id: 4 })])
+  t.strictSame(rivals.sort(), ['HIVE_SESSION_REUSED', 'appended'])
+})
+
+t.test('log tail -f says when its node is cut off, and when it is back', async t => {
+  const tail = startCommand(['log', 'tail', '-f', '--type', 'ordered', '--data-dir', fleet.agent('b').dataDir])
+  t.teardown(() => tail.child.kill())
+  await until('the first lines', async () => tail.written().includes('ordered'))
+  await fleet.kill('a')
+  await until('the warning', async () => tail.written().includes('new entries may be missing'))
+  await fleet.start('a')
+  await a.client.log.append({ type: 'ordered', payload: 'later' }, { whileDegraded: 'wait' })
+  await until('the contact', async () => ['leader again', '"later"'].every(text => tail.written().includes(text)))
+  t.notMatch(tail.written(), 'leader-elected')
+})
+
+t.test('after a restore, a position continues exactly if its entry has survived', async t => {
+  const { position: survived = '' } = await appendEvents(a, 'kept', 1)
+  expectOk(await fleet.run('a', ['backup', 'save', file]))
+  const { position: lost = '', index } = await appendEvents(a, 'dropped', 30)
+  await Promise.all([fleet.kill('a'), fleet.kill('b')])
+  const n = await fleet.addAgent('n')
+  expectOk(await fleet.run('n', ['backup', 'restore', file, '--name', 'n', '--listen', n.address, '--reason', 'drill']))
+  await fleet.start('n')
+  await t.rejects(firstOf(n.client.log.follow({ after: lost })), LOST)
+  await t.test('release 0.1.5 follows the log, gets the error, and reads the backup', withOld, async t => {
+    const { log } = await oldClient(n)
+    t.equal((await firstOf(log.follow({ from: refused }))).index, refused)
+    await t.rejects(firstOf(log.follow({ from: index + 1 })), LOST)
+    t.equal((await run(['backup', 'inspect', file], old?.hivemind)).code, 0)
+  })
+  await appendEvents(n, 'new', 40)
+  await t.rejects(firstOf(n.client.log.follow({ after: lost })), LOST, 'also when the new log is longer')
+  t.equal((await firstOf(n.client.log.follow({ after: survived, types: ['kept', 'new'] }))).type, 'new')
+  t.strictSame(await marksOn(n), [undefined, 'refused'])
+})
+
+t.test('an agent of 0.1.5 is followed by index, and its snapshot leaves a gap after the upgrade', withOld, async t => {
+  const agent = await fleet.init('old')
+  const { log } = agent.client
+  await appendEvents(agent, 'early', 1_500)
+  await until('a snapshot', async () => (await agent.client.status()).snapshotIndex >= 1_000)
+  const { index } = await appendEvents(agent, 'late', 1)
+  const rows = log.follow({ from: 1, types: ['late'] })
+  t.equal((await rows.next()).value.index, index)
+  await t.rejects(firstOf(log.follow({ after: '0-000000000000' })), /older than 0.1.6/)
+  await fleet.kill('old')
+  await fleet.start('old')
+  const next = await appendEvents(agent, 'late', 1)
+  t.strictSame(await firstOf(rows), next)
+  t.strictSame([(await log.show(100)).outcome, (await log.show(index)).outcome], ['unknown', undefined])
+})
