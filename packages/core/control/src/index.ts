@@ -55,6 +55,7 @@ export {
   fenceOf, grantsOf, holdersOf, type MissingCapability, missingCapabilities, missingForBootstrap, needsLease, roleAt,
   workingHolders, writtenEntry
 } from './roles/roles.ts'
+export { isCheckpoint } from './roles/shape.ts'
 export { archivesOf, copySource, neededArchives } from './roles/source.ts'
 export { presentSecretKey, rotationClaim, unseenKeyClaim } from './secrets/secrets.ts'
 export { previousAnswer } from './sessions.ts'

@@ -117,6 +117,7 @@ const memberOrAll = either(exactly(''), shape.id)
 const checkpoint: Shape = {
   applied: either(exactly(null), shape.bounded(LIMITS.positionBytesMax)), scanned: place, movedIndex: whole(1)
 }
+export const isCheckpoint = shaped(checkpoint, 'a checkpoint').holds
 export const consumerCheckpointed: Shape = {
   role: name, consumer: name, member: shape.id, fence: whole(1), ...checkpoint
 }

@@ -34,6 +34,7 @@ export interface RoutesByNoun {
   'processes': 'process-list' | 'process-show' | 'process-add' | 'process-want' | 'process-remove' | 'process-lines'
   'role-asks': 'role-look' | 'role-ask'
   'role-code': 'role-code-send' | 'role-code-share'
+  'role-consumers': 'role-seek'
   'role-holders': 'role-restart' | 'role-move'
   'role-nodes': 'role-nodes' | 'role-facts' | 'command-list'
   'roles': 'role-list' | 'role-show' | 'role-enable' | 'role-update' | 'role-update-decide' | 'role-describe' | 'role-disable'

@@ -19,8 +19,9 @@ const ABOUT_MEMBER: ReadonlySet<string> = new Set([
   'member-failed', 'member-returned', 'member-drained', 'member-renamed', 'member-tagged', 'member-left',
   'member-readmitted', 'member-removed', 'voter-wanted', 'voter-unwanted', 'voter-replaced'
 ])
-const ABOUT_ROLE: ReadonlySet<string> =
-  new Set(['role-enabled', 'role-disabled', 'role-granted', 'role-update-begun', 'role-update-decided'])
+const ABOUT_ROLE: ReadonlySet<string> = new Set([
+  'role-enabled', 'role-disabled', 'role-granted', 'role-update-begun', 'role-update-decided', 'consumer-moved'
+])
 const ABOUT_JOB: ReadonlySet<string> = new Set(['cron-added', 'cron-paused', 'cron-removed'])
 
 /** The key of the entries that give an object its name, and of those that remove it. No ID has a space. */

@@ -45,7 +45,8 @@ const replacements = (keys: readonly string[], facts: Readonly<Record<string, un
   ...Object.entries(facts).map(([key, value]) => ({ key, value: new Uint8Array(Buffer.from(JSON.stringify(value))) }))
 ]
 
-interface RoleLoaderOptions extends AgentContext, Pick<NodeServices, 'storage' | 'problems' | 'backup' | 'behindNat'> {
+interface RoleLoaderOptions
+  extends AgentContext, Pick<NodeServices, 'storage' | 'events' | 'problems' | 'backup' | 'behindNat'> {
   readonly secrets: { readonly ask: AskVoter, readonly audit: RolesOptions['audit'] }
   readonly broadcasts: Broadcasts
 }
@@ -97,6 +98,7 @@ export class RoleLoader {
       self: { id: kernel.self, name: kernel.name }, dataDirectory, log: this.#messages.beside(log), broadcasts,
       control: () => kernel.control, now: () => runtime.wallClock.now(), reach: async () => await this.reach(),
       degraded: () => isDegraded(kernel), behindNat: rest.behindNat,
+      events: rest.events, appliedIndex: runtime.appliedIndex,
       readSecret: async request => await secrets.ask('read', request, SECRET_MS),
       writeSecret: async request => await secrets.ask('write', request, SECRET_MS),
       isBlocked: role => isRoleBlocked(kernel, role),

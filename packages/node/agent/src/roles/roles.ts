@@ -137,7 +137,7 @@ export class Roles {
         supervisor.update(desired)
         this.#footprint.update(desired, supervisor)
       } else if (!this.#stopping.has(role.id) && !this.#node.isBlocked(role.id))
-        this.#supervisors.set(role.id, new RoleSupervisor(this.#supervisorOptions(role.id), desired))
+        this.#supervisors.set(role.id, new RoleSupervisor(this.#node, this.#supervisorOptions(role.id), desired))
     }
     for (const name of new Set([...this.#supervisors.keys(), ...this.#footprint.roles])) {
       if (fenceOf(control, name, self.id) === null && !this.#stopping.has(name))

@@ -85,6 +85,7 @@ async function actionOf (entry: Entry, object: string, history: History): Promis
       return `reported on the update of the role ${entry.body.role}${noted(entry.body.problem)}`
     case 'role-update-decided':
       return `${entry.body.go ? 'resumed' : 'aborted'} the update of the role ${entry.body.role}`
+    case 'consumer-moved': return `moved the consumer ${entry.body.consumer} of the role ${entry.body.role}`
     case 'secret-set': return `${entry.body.from === 0 ? 'created' : 'changed'} the secret ${entry.body.name}`
     case 'secret-removed': return `removed the secret ${entry.body.name}`
     case 'cron-added': return `added the cron job ${entry.body.id}`
@@ -97,7 +98,7 @@ async function actionOf (entry: Entry, object: string, history: History): Promis
 async function roleChangeOf ({ body, index }: Entry & { type: 'role-enabled' }, history: History): Promise<string> {
   if (body.from === 0) return `enabled the role ${body.role}`
   const before = (await history.about(`role/${body.role}`, ROLE_ENTRIES_MAX, index - 1))
-    .find(({ type }) => type !== 'role-granted')
+    .find(({ type }) => type !== 'role-granted' && type !== 'consumer-moved')
   const fieldsOf = async ({ config, version, members, selector }: typeof body): Promise<Fields> => ({
     ...config, 'its version': version, 'its selector': selector,
     'its nodes': members.length === 0 ? 'all' : await Promise.all(members.map(async id => await history.memberName(id)))

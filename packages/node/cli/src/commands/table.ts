@@ -142,6 +142,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AnyCommand>>> = {
   'role restart': async () => anyCommand((await import('./workloads/role/holders.ts')).roleRestart),
   'role move': async () => anyCommand((await import('./workloads/role/holders.ts')).roleMove),
   'role logs': async () => anyCommand((await import('./workloads/role/logs.ts')).roleLogs),
+  'role seek': async () => anyCommand((await import('./workloads/role/seek.ts')).roleSeek),
   'task run': async () => anyCommand((await import('./workloads/task.ts')).taskRun),
   'task list': async () => anyCommand((await import('./workloads/task.ts')).taskList),
   'task show': async () => anyCommand((await import('./workloads/task.ts')).taskShow),

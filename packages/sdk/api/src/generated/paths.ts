@@ -128,6 +128,7 @@ export const PATHS = {
   'role-restart': post('/v1/roles/{name}/restart'),
   'role-move': post('/v1/roles/{name}/move'),
   'https-list': get('/v1/https/voters'),
+  'role-seek': post('/v1/roles/{name}/seek'),
 } as const satisfies Record<string, RoutePath>
 
 export type RouteName = keyof typeof PATHS

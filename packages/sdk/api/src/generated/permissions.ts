@@ -124,6 +124,7 @@ export const PERMISSIONS = {
   'convergence-wait': 'viewer',
   'role-restart': 'admin',
   'role-move': 'admin',
+  'role-seek': 'admin',
 } as const
 
 export const DEPLOYER_ROUTES: ReadonlySet<RouteName> = new Set([

@@ -30,6 +30,7 @@ import { routes as ledger } from './workloads/ledger.ts'
 import { routes as processes } from './workloads/processes.ts'
 import { routes as roleAsks } from './workloads/role-asks.ts'
 import { routes as roleCode } from './workloads/role-code.ts'
+import { routes as roleConsumers } from './workloads/role-consumers.ts'
 import { routes as roleHolders } from './workloads/role-holders.ts'
 import { routes as roleNodes } from './workloads/role-nodes.ts'
 import { routes as roles } from './workloads/roles.ts'
@@ -67,6 +68,7 @@ type AllRoutes =
   & typeof processes
   & typeof roleAsks
   & typeof roleCode
+  & typeof roleConsumers
   & typeof roleHolders
   & typeof roleNodes
   & typeof roles
@@ -109,4 +111,5 @@ export const ROUTES: AllRoutes = {
   ...metrics,
   ...convergence,
   ...roleHolders,
+  ...roleConsumers,
 }

@@ -162,6 +162,7 @@ export const COMMAND_RIGHTS = new Map<string, CommandRight>([
   ['role logs', {"needs":"viewer"}],
   ['role move', {"needs":"admin"}],
   ['role restart', {"needs":"admin"}],
+  ['role seek', {"needs":"admin"}],
   ['role show', {"needs":"viewer"}],
   ['role update', {"needs":"admin"}],
   ['route add', {"needs":"operator"}],

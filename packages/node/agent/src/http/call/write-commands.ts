@@ -4,8 +4,8 @@
  */
 import { hash, randomBytes } from 'node:crypto'
 import { errorOf, type Written } from '@hivemind/api'
-import { type ErrorCode, HivemindError, type Index, invariant } from '@hivemind/base'
-import { type Draft, type EntryBodies, type EntryType, withUsualKeys } from '@hivemind/control'
+import { type ErrorCode, type ErrorDetails, HivemindError, type Index, invariant } from '@hivemind/base'
+import { checkUnderstood, type Draft, type EntryBodies, type EntryType, withUsualKeys } from '@hivemind/control'
 import type { Answer, ProposeResult, Request } from '@hivemind/kernel'
 import { explainError } from '../../roles/code/manifest-changes.ts'
 import { checkDraft } from '../auth/authorisation.ts'
@@ -81,9 +81,28 @@ function traceOf ({ request }: Pick<AnyCall, 'request'>): string {
  */
 export async function propose (call: AnyCall, drafts: readonly Draft[]): Promise<readonly ProposeResult[]> {
   for (const one of drafts) checkDraft(call.caller, call.node.control(), one)
+  if (upgradeError(call, drafts) !== null) await requireUnderstood(call, drafts)
   const { results } = await requestAnswer(call, { type: 'propose', drafts }, 'proposed')
   invariant(results.length === drafts.length, 'every draft has one result')
   return results
+}
+
+function upgradeError ({ node }: AnyCall, drafts: readonly Draft[]): ErrorDetails | null {
+  for (const one of drafts) {
+    const error = checkUnderstood(node.control(), one)
+    if (error !== null) return error
+  }
+  return null
+}
+
+/**
+ * The leader checks this too, but one of an earlier release would accept a field that it does not know. This node
+ * catches up first, because the last member may just have been upgraded.
+ */
+async function requireUnderstood (call: AnyCall, drafts: readonly Draft[]): Promise<void> {
+  await catchUp(call)
+  const error = upgradeError(call, drafts)
+  if (error !== null) throw new HivemindError(error)
 }
 
 /** Send one draft to the leader. @throws {HivemindError} when it is refused */

@@ -31,6 +31,7 @@ import { handlers as ledger } from './workloads/ledger.ts'
 import { handlers as processes } from './workloads/processes.ts'
 import { handlers as roleAsks } from './workloads/role-asks.ts'
 import { handlers as roleCode } from './workloads/role-code.ts'
+import { handlers as roleConsumers } from './workloads/role-consumers.ts'
 import { handlers as roleHolders } from './workloads/role-holders.ts'
 import { handlers as roleNodes } from './workloads/role-nodes.ts'
 import { handlers as roles } from './workloads/roles.ts'
@@ -69,6 +70,7 @@ export const HANDLERS: Handlers = {
   ...processes,
   ...roleAsks,
   ...roleCode,
+  ...roleConsumers,
   ...roleHolders,
   ...roleNodes,
   ...roles,

@@ -1,6 +1,6 @@
 /** Runs the code of a role without granting the role: to read its manifest, to check its settings, or as a standby. */
 import { join } from 'node:path'
-import { HivemindError } from '@hivemind/base'
+import { canonical, HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
 import {
@@ -145,7 +145,13 @@ export function descriptionOf ({ manifest, config }: Hello): RoleDescription {
 export function versionProblem ({ manifest, protocol }: Hello, role: Role): string | null {
   const mismatch = protocolProblem(protocol)
   if (mismatch !== null) return `HIVE_ROLE_VERSION: ${mismatch}`
-  if (manifest.name === role.id && isCompatible(manifest.version, role.version)) return null
+  if (manifest.name === role.id && isCompatible(manifest.version, role.version)) return consumerProblem(manifest, role)
   const found = `${manifest.name} ${manifest.version}`
   return `HIVE_ROLE_VERSION: this node has ${found}, enabled is ${role.id} ${role.version}`
+}
+
+/** Code at a path can change in place. The agent filters by what the log says, so that code would miss events. */
+function consumerProblem ({ consumes = [] }: Hello['manifest'], role: Role): string | null {
+  if (canonical(consumes) === canonical(role.consumes ?? [])) return null
+  return `HIVE_ROLE_VERSION: its code has other consumers than the enabled version; run: hivemind role update ${role.id}`
 }

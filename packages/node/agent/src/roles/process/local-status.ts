@@ -2,6 +2,9 @@
 import type { Index } from '@hivemind/base'
 import type { FromRole } from '@hivemind/role/protocol'
 
+/** A `reconcile` or a consumer without progress is a problem after this time, whatever limit the role declares. */
+export const STALLED_MS = 60_000
+
 /** A consumer of a role on this node. */
 export interface ConsumerStatus {
   readonly name: string

@@ -14,8 +14,10 @@ import type { NatTable } from '../../addresses/nat-table.ts'
 import type { Audit } from '../../audit/audit-log.ts'
 import type { Broadcasts } from '../../calls/broadcasts.ts'
 import type { PeerCalls } from '../../calls/peer-calls.ts'
+import type { Events } from '../../history/event-reader.ts'
 import type { Logger } from '../../os/logging.ts'
 import type { SecretRead, SecretReadRequest, SecretWriteRequest } from '../../secrets/voter-requests.ts'
+import type { AppliedIndex } from '../../storage/applied-index.ts'
 import type { Topics } from './state-updates.ts'
 
 export interface NodeServices {
@@ -42,6 +44,9 @@ export interface NodeServices {
    */
   readonly silentMs: (member: NodeId, timeoutMs: number) => Promise<number | null>
   readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>, readonly db: Pick<Db, 'eventsByType'> }
+  readonly events: Pick<Events, 'check' | 'positionAt' | 'first' | 'read'>
+  /** The last entry that `events` can read. */
+  readonly appliedIndex: Pick<AppliedIndex, 'value' | 'subscribe'>
 
   readonly behindNat: () => NatTable
   readonly topics: Topics

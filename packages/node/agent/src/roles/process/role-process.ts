@@ -156,6 +156,7 @@ export class RoleProcess {
   send (message: FromAgent): void {
     const isServed = (message.type === 'answer' || message.type === 'reply') && message.refusal === null
     if (isServed) this.#messages-- // The agent paces served requests, so they do not count as a flood.
+    if (message.type === 'consume') this.#messages-- // Nor does the one answer to this call.
     this.#lines.write(message)
   }
 

@@ -2,10 +2,8 @@
  * Judges whether a role on this node gets anywhere: whether its `reconcile` has stalled, and whether it has been out of
  * work for so long that another node should try. A process that does not answer at all is for hang-detector.ts. Pure.
  */
-import type { Phase } from '../process/local-status.ts'
+import { type Phase, STALLED_MS } from '../process/local-status.ts'
 
-/** A `reconcile` without progress is a problem after this time, whatever limit the role declares. */
-const STALLED_MS = 60_000
 /** Starting or waking takes a second, or some more if the code must be fetched. */
 const START_MS_MAX = 60_000
 

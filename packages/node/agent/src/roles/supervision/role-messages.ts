@@ -46,7 +46,11 @@ export interface RoleSupervisorOptions
 
 type MessageType = 'log' | 'propose' | 'request' | 'publish' | 'observe' | 'asked' | 'answered' | 'acted'
 type RoleMessage = Extract<FromRole, { readonly type: MessageType }>
-type Caller = Pick<DesiredState, 'role' | 'control'> & { readonly isWorking: boolean }
+type Caller = Pick<DesiredState, 'role' | 'control'> & {
+  readonly isWorking: boolean
+  /** Whether it is applying events. To write a total after each batch is no loop. */
+  readonly isConsuming?: boolean
+}
 
 export class RoleMessages {
   readonly #options: RoleSupervisorOptions
@@ -67,6 +71,7 @@ export class RoleMessages {
     const { role } = caller
     const confirm = (answer: FromAgent): void => {
       send(answer)
+      if (caller.isConsuming === true) return
       for (const fact of ownWrites(message, answer)) this.writes.wrote(fact)
     }
     switch (message.type) {

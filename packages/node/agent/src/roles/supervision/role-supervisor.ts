@@ -13,9 +13,11 @@ import {
 } from '@hivemind/role/protocol'
 import { RunningTime, StepWatch } from '../../os/time.ts'
 import { LaunchPreparation } from '../code/role-sources.ts'
+import { ConsumerLoader } from '../consumers/loader.ts'
 import { LastChange } from '../convergence/last-change.ts'
 import { descriptionOf, versionProblem } from '../inspection/role-inspection.ts'
 import { type LocalRoleStatus, type Phase, RoleProgress, stateOf } from '../process/local-status.ts'
+import type { NodeServices } from '../process/node-services.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { RoleProcess } from '../process/role-process.ts'
 import { type DesiredState, StateSender } from '../process/state-updates.ts'
@@ -56,6 +58,7 @@ export class RoleSupervisor {
   readonly #limits: RememberedLimits
   readonly #calls = new PendingCalls()
   readonly #broadcasts: BroadcastDelivery
+  readonly #consumers: ConsumerLoader
   readonly #lastChange = new LastChange()
   #owesProgress = false
   #onStopped: (() => void) | null = null
@@ -66,7 +69,7 @@ export class RoleSupervisor {
   manifest: RoleSpec | null = null
   readonly #actions = new RunningActions(message => this.#process?.send(message))
 
-  constructor (options: RoleSupervisorOptions, desired: DesiredState) {
+  constructor (node: NodeServices, options: RoleSupervisorOptions, desired: DesiredState) {
     this.#options = options
     this.#sleep = new RoleSleep(options.quietMs)
     this.#clocks = new StepWatch(options.now)
@@ -78,8 +81,14 @@ export class RoleSupervisor {
     this.#broadcasts = new BroadcastDelivery(options.broadcasts, options.log, async (...ask) => await this.ask(...ask))
     this.settings = new LastGoodSettings(options.settingsFile)
     this.#limits = new RememberedLimits(options.limitsFile)
+    this.#consumers = new ConsumerLoader(node, {
+      nowMs: () => this.#time.ms, isAsleep: () => this.#phase === 'asleep' && !this.#sleep.mustWake,
+      wake: () => this.wake(), keepAwake: work => this.#sleep.during(work),
+      send: message => this.#process?.send(message), kill: reason => this.#process?.kill(reason)
+    })
     this.#desired = desired
     this.#reconcile()
+    this.#updateConsumers()
   }
 
   update (desired: DesiredState): void {
@@ -94,6 +103,12 @@ export class RoleSupervisor {
     }
     this.#checkProgress()
     this.#reconcile()
+    this.#updateConsumers()
+  }
+
+  #updateConsumers (): void {
+    const { role, fence, degraded } = this.#desired
+    if (fence !== null) this.#consumers.update({ role, fence, degraded, limitMs: this.#watch.limitMs })
   }
 
   #checkProgress (): void {
@@ -180,6 +195,7 @@ export class RoleSupervisor {
     this.#reconcile()
     if (this.#process === null) this.#onStopped?.()
     await stopped
+    await this.#consumers.stop()
   }
 
   /**
@@ -233,6 +249,7 @@ export class RoleSupervisor {
     const { reconciledIndex, report, ready } = this.#progress
     const problem = this.#watch.problem || this.#progress.problem
     const { lastLines = [], reconcilingMs = 0, missingPackages = [] } = this.#process ?? {}
+    const consumers = this.#consumers.loaded?.status() ?? []
     const refused = this.#refused || this.#launch.problem
     // A role that wakes answers requests, so it does not show as one that starts.
     const phase = !this.#sleep.isDormant ? this.#phase : this.#mayRun() ? 'asleep' : 'idle'
@@ -240,7 +257,7 @@ export class RoleSupervisor {
       state: refused === '' ? stateOf(phase, problem !== '', ready) : 'refused',
       ...this.isAsleep && { asleep: true }, stalled: this.#watch.problem !== '',
       pid: this.#process?.pid ?? null, fence: this.#desired.fence, ...this.#restarts.status,
-      reconciledIndex, report, reconcilingMs, missingPackages,
+      reconciledIndex, report, reconcilingMs, missingPackages, ...consumers.length > 0 && { consumers },
       revision: refused === '' && this.#process !== null ? this.#revision : this.#desired.role.revision,
       problem: refused || problem || this.settings.problem, rssBytes: this.#process?.rssBytes() ?? 0,
       words: lastLines.length > 0 ? lastLines : this.#lastLines
@@ -288,6 +305,7 @@ export class RoleSupervisor {
     if (!this.#sleep.isQuiet || !this.#progress.ready || this.#progress.problem + this.settings.problem !== '') return
     void this.#sleep.offer(async () => await this.#call(OFFER_SLEEP, null, true, OFFER_MS), () => {
       this.#phase = 'asleep'
+      this.#consumers.endSession()
       this.#process?.dismiss()
     })
   }
@@ -360,6 +378,7 @@ export class RoleSupervisor {
     const process = this.#process
     if (process === null) return
     this.#phase = 'revoking'
+    this.#consumers.endSession()
     this.#sleep.end()
     const { fence } = this.#state
     this.#state.forget()
@@ -374,6 +393,7 @@ export class RoleSupervisor {
       this.#watch.ended(message.type)
       if (this.#sleep.isDormant) this.#sleep.end()
     }
+    if (message.type === 'reconciled' && this.#phase === 'working') this.#consumers.beginSession()
     switch (message.type) {
       case 'hello': return this.#greet(message)
       case 'unfit': return this.#refuse(`${message.refusal.code}: ${message.refusal.message}`)
@@ -392,11 +412,12 @@ export class RoleSupervisor {
         if (this.#phase === 'revoking') [this.#phase, this.releasedFor] = ['idle', this.#process?.revokedFor ?? null]
         return this.#reconcile()
       case 'consumed':
-      case 'consuming':
+      case 'consuming': return this.#consumers.loaded?.receive(message)
       case 'pong': return
       default: {
         const process = this.#process
-        const caller = { ...this.#desired, isWorking: this.#phase === 'working' }
+        const isConsuming = this.#consumers.loaded?.isBusy === true
+        const caller = { ...this.#desired, isWorking: this.#phase === 'working', isConsuming }
         const violation = this.#messages.receive(message, caller, answer => process?.send(answer))
         if (violation !== null) process?.kill(violation)
       }
@@ -437,6 +458,9 @@ export class RoleSupervisor {
     const { role } = this.#desired
     const { hasLapsed = false, isDismissed = false, lastLines = [] } = this.#process ?? {}
     ;[this.#process, this.#lastLines] = [null, lastLines]
+    const isCrash = this.#mayRun() && !hasLapsed && this.#revision === role.revision
+    this.#consumers.endSession()
+    this.#consumers.loaded?.exited(reason, isCrash)
     this.#actions.interruptAll(reason)
     this.#calls.failAll(reason)
     this.#broadcasts.stop()
@@ -447,7 +471,6 @@ export class RoleSupervisor {
     this.#state = this.#newSender()
     this.#progress.ready = false
     this.#sleep.end()
-    const isCrash = this.#mayRun() && !hasLapsed && this.#revision === role.revision
     if (!isDismissed || isCrash) this.#restarts.exited(reason, isCrash, this.#watch.stalledMs)
     if (isCrash) return this.#refused === '' ? this.#warn(this.#restarts.schedule()) : undefined
     if (!isDismissed) this.#warn(`role process exited: ${reason}`)

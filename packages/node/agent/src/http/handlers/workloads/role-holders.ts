@@ -70,7 +70,9 @@ async function grant (call: Call<'role-move'>, role: Role, target: Named): Promi
 }
 
 /** The holder that the caller names with an option, or else the only one. */
-async function chooseHolder (call: AnyCall, role: Role, named: string | undefined, option: string): Promise<Named> {
+export async function chooseHolder (
+  call: AnyCall, role: Role, named: string | undefined, option: string
+): Promise<Named> {
   const wanted = named === undefined ? null : await memberNamed(call, named)
   const control = call.node.control()
   const candidates: readonly Named[] = wanted === null ? [...control.members.values()] : [wanted]

@@ -1,0 +1,94 @@
+/** The handler that moves a consumer. The move is an entry of the log, so a holder that is away follows it later. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
+import { type ConsumerSpec, declaredConsumers, errorOf, fenceOf, isUnreachable, type Role } from '@hivemind/control'
+import type { ConsumerStatus, LocalRoleStatus } from '../../../roles/process/local-status.ts'
+import { type Call, type HandlersOf, one } from '../../call/call.ts'
+import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
+import { chooseHolder } from './role-holders.ts'
+import { requireRole } from './roles.ts'
+
+type Seek = Call<'role-seek'>
+interface Followed { readonly from: number | null, readonly problem: string }
+
+const POLL_MS = 100
+const STATUS_MS = 2_000
+/** The part of the call's time for which it waits for the holders. The rest is for the answer. */
+const WAITING_SHARE = 0.7
+
+export const handlers: HandlersOf<'role-consumers'> = {
+  async 'role-seek' (call) {
+    const { node, params: { name }, body: { consumer, node: named, reason } } = call
+    const untilMs = performance.now() + call.deadlineMs * WAITING_SHARE
+    await catchUp(call)
+    const role = requireRole(call, name)
+    const spec = requireConsumer(role, consumer)
+    const chosen = named === undefined ? null : await chooseHolder(call, role, named, '--node')
+    const target = await targetOf(call, role, spec)
+    const member = role.holders === 0 ? chosen?.id ?? '' : ''
+    const entry = draft(call, 'consumer-moved', { role: name, consumer, member, target }, { reason })
+    const written = await proposeOne(call, entry)
+    await waitForApplied(call, written.index)
+    const holders = [...node.control().members.values()]
+      .filter(({ id }) => member === '' ? fenceOf(node.control(), name, id) !== null : id === member)
+    const nodes = await Promise.all(holders.map(async holder =>
+      ({ node: holder.name, ...await whenFollowed(call, holder.id, written.index, untilMs) })))
+    return one(call, 'ConsumerMoved', { ...written, from: target === null ? null : target + 1, nodes }, 'linearizable')
+  }
+}
+
+function requireConsumer (role: Role, name: string): ConsumerSpec {
+  const spec = declaredConsumers(role).findLast(one => one.name === name)
+  if (spec !== undefined) return spec
+  throw new HivemindError(errorOf('HIVE_CONSUMER_UNKNOWN', `role ${role.id} has no consumer "${name}"`))
+}
+
+const impossible = (message: string): HivemindError => new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message))
+
+/** The entry after which the consumer is to go on; null for the position in its store. */
+async function targetOf (call: Seek, role: Role, { name, resumes }: ConsumerSpec): Promise<Index | null> {
+  const { node, body: { to } } = call
+  const end = node.readableIndex()
+  switch (to) {
+    case 'end': return end
+    case 'oldest': return (await node.events.oldest()).index
+    case 'next': return await behindObstacle(call, role)
+    case 'stored':
+      if (resumes) return null
+      throw impossible(`consumer ${name} has no function resume, and so no stored position`)
+    default:
+      if (to > end + 1) throw impossible(`entry ${to} is beyond the end of the log, which is ${end}`)
+      await node.events.positionAt(toIndex(to - 1)) // This refuses an entry that is compacted.
+      return toIndex(to - 1)
+  }
+}
+
+async function behindObstacle (call: Seek, role: Role): Promise<Index> {
+  const { consumer, node: named } = call.body
+  const holder = await chooseHolder(call, role, named, '--node')
+  const { state = 'starting', skipTo = null } = await statusOn(call, holder.id) ?? {}
+  if (state === 'compacted') return (await call.node.events.oldest()).index
+  if (skipTo !== null && Number.isSafeInteger(skipTo) && skipTo >= 0) return toIndex(skipTo)
+  throw impossible(`consumer ${consumer} is ${state} on ${holder.name}, and no single entry holds it up`)
+}
+
+/** @throws {HivemindError} if the holder does not answer */
+async function statusOn ({ node, params, body, stopping }: Seek, holder: NodeId): Promise<ConsumerStatus | undefined> {
+  const reach = await node.roleReach()
+  const parts = reach.askNode<LocalRoleStatus | null>(holder, 'role-status', { role: params.name }, STATUS_MS, stopping)
+  let status: ConsumerStatus | undefined
+  for await (const { part } of parts) status = part?.consumers?.find(({ name }) => name === body.consumer)
+  return status
+}
+
+async function whenFollowed (call: Seek, holder: NodeId, movedIndex: number, untilMs: number): Promise<Followed> {
+  while (performance.now() < untilMs && !call.stopping.aborted && !isUnreachable(call.node.control(), holder)) {
+    const { move, error = '' } = await statusOn(call, holder).catch(() => undefined) ?? {}
+    if (move !== undefined && move.index >= movedIndex) {
+      if (move.after !== null) return { from: move.after + 1, problem: '' }
+      if (error !== '') return { from: null, problem: error }
+    }
+    await delay(POLL_MS)
+  }
+  return { from: null, problem: 'it follows the move as soon as the role can take events there' }
+}

@@ -1,0 +1,140 @@
+/**
+ * Where and when checkpoints are written: into the log, under the fence, for a role with one holder, and into a file of
+ * this node for a role on every node. A checkpoint that is late or missing only makes events come again.
+ */
+import { mkdir, readFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
+import { type Checkpoint, type Consumer, isCheckpoint } from '@hivemind/control'
+import { replaceFile } from '@hivemind/system'
+import { draftOf } from '../../calls/drafts.ts'
+import type { Events } from '../../history/event-reader.ts'
+import { readPosition } from '../../history/position.ts'
+import type { NodeServices } from '../process/node-services.ts'
+import { checkpointDelayMs, retryDelayMs, type Standing } from './decisions.ts'
+
+/** An agent that stops waits for its last checkpoint, so the time is short. */
+const PROPOSAL_MS = 2_000
+
+export interface CheckpointStore {
+  readonly read: (record: Consumer) => Promise<Checkpoint>
+  readonly write: (record: Consumer, checkpoint: Checkpoint) => Promise<void>
+}
+
+/** @throws {HivemindError} if the log cannot tell at present */
+export async function standingOf (events: Pick<Events, 'check'>, position: string): Promise<Standing> {
+  try {
+    return { state: 'kept', index: await events.check(position) }
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    const found = { index: readPosition(position)?.index ?? null, error: error.message }
+    if (error.code === 'HIVE_LOG_COMPACTED') return { state: 'compacted', ...found }
+    if (error.code === 'HIVE_LOG_HISTORY_LOST' || found.index === null) return { state: 'lost', ...found }
+    throw error
+  }
+}
+
+export const loggedCheckpoints = (
+  { self, request }: Pick<NodeServices, 'self' | 'request'>, fence: Index
+): CheckpointStore => ({
+  read: async record => record.checkpoint,
+  async write ({ role, name: consumer }, checkpoint) {
+    const body = { role, consumer, member: self.id, fence, ...checkpoint }
+    const draft = draftOf('consumer-checkpointed', body, { actor: `role:${role}@${self.name}`, reason: '' })
+    const answer = await request({ type: 'propose', drafts: [draft] }, PROPOSAL_MS)
+    const result = answer.type === 'proposed' ? answer.results[0] : answer
+    if (result?.type === 'refused') throw new HivemindError(result.error)
+  }
+})
+
+interface CheckpointFile {
+  /** The ID of the record. A node that was reset has another one. */
+  readonly id: string
+  /** The position of the newest entry that the checkpoint names. A file can outlive that entry. */
+  readonly anchor: string
+  readonly checkpoint: Checkpoint
+}
+
+export const localCheckpoints = (path: string, events: Pick<Events, 'check' | 'positionAt'>): CheckpointStore => ({
+  async read (record) {
+    const saved = await readCheckpointFile(path)
+    if (saved?.id !== record.id) return record.checkpoint
+    const { anchor, checkpoint } = saved
+    if ((await standingOf(events, anchor)).state !== 'lost') return checkpoint
+    // The indexes are those of a lost history, but the last applied event may have survived.
+    const movedIndex = toIndex(Math.min(checkpoint.movedIndex, record.recoveries.at(-1) ?? 0))
+    return { applied: checkpoint.applied, scanned: null, movedIndex }
+  },
+  async write ({ id }, checkpoint) {
+    const anchor = await events.positionAt(toIndex(Math.max(checkpoint.scanned ?? 0, checkpoint.movedIndex)))
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+    await replaceFile(path, JSON.stringify({ id, anchor, checkpoint }))
+  }
+})
+
+/** @returns undefined if the file is missing or damaged, so that the consumer begins again at its start */
+async function readCheckpointFile (path: string): Promise<CheckpointFile | undefined> {
+  try {
+    const saved = Object(JSON.parse(await readFile(path, 'utf8'))) as CheckpointFile
+    return typeof saved.anchor === 'string' && isCheckpoint(saved.checkpoint) ? saved : undefined
+  } catch (error) {
+    if (error instanceof SyntaxError || (error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw error
+  }
+}
+
+/** Writes the checkpoints of one consumer, one at a time, while the delivery goes on. */
+export class CheckpointWriter {
+  readonly #store: CheckpointStore
+  readonly #warn: (message: string) => void
+  #written: Checkpoint | null = null
+  #writing: Promise<void> | null = null
+  #dueAtMs = Infinity
+  #retryAtMs = 0
+  #failures = 0
+
+  constructor (store: CheckpointStore, warn: (message: string) => void) {
+    this.#store = store
+    this.#warn = warn
+  }
+
+  async load (record: Consumer): Promise<Checkpoint> {
+    this.#written = await this.#store.read(record)
+    return this.#written
+  }
+
+  /** Begin a write if one is due. */
+  update (record: Consumer, present: Checkpoint, nowMs: number): void {
+    const delayMs = this.#delayMs(record, present)
+    if (delayMs === null || this.#writing !== null) return
+    this.#dueAtMs = Math.min(this.#dueAtMs, nowMs + delayMs)
+    if (nowMs < Math.max(this.#dueAtMs, this.#retryAtMs)) return
+    this.#writing = this.#write(record, present).then(() => {
+      this.#writing = null
+      this.#dueAtMs = Infinity
+      this.#retryAtMs = this.#failures === 0 ? 0 : nowMs + retryDelayMs(this.#failures)
+    })
+  }
+
+  /** Try once to write what is not due yet. Never rejects. */
+  async flush (record: Consumer, present: Checkpoint): Promise<void> {
+    await this.#writing
+    if (this.#delayMs(record, present) !== null) await this.#write(record, present)
+  }
+
+  #delayMs (record: Consumer, present: Checkpoint): number | null {
+    const isOutdated = present.movedIndex < record.movedIndex
+    return this.#written === null || isOutdated ? null : checkpointDelayMs(this.#written, present)
+  }
+
+  async #write (record: Consumer, checkpoint: Checkpoint): Promise<void> {
+    try {
+      await this.#store.write(record, checkpoint)
+      this.#written = checkpoint
+      this.#failures = 0
+    } catch (error) {
+      this.#failures++
+      if (this.#failures === 1) this.#warn(`its checkpoint was not written: ${(error as Error).message}`)
+    }
+  }
+}

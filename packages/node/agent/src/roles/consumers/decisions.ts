@@ -1,0 +1,113 @@
+/**
+ * The decisions of a durable consumer: where it goes on, how a failing batch is narrowed, and when its checkpoint is
+ * written. Pure.
+ */
+import { backoffMs, type Index } from '@hivemind/base'
+import type { Checkpoint, Consumer } from '@hivemind/control'
+import type { ConsumerStatus } from '../process/local-status.ts'
+
+export const BATCH = { eventsMax: 1_000, bytesMax: 1024 * 1024 } as const
+const RETRY_MS = 100
+const RETRY_MS_MAX = 10_000
+const CHECKPOINT_MS = 3_000
+/** A checkpoint is itself an ignored entry, so one for each of those would never let the log rest. */
+const IGNORED_ENTRIES_MAX = 1_000
+
+/** What holds a consumer up. Only `failing` is retried; the others last until a move, or the role's next start. */
+export interface Obstacle extends Pick<ConsumerStatus, 'entry' | 'error' | 'skipTo'> {
+  readonly state: 'failing' | 'invalid' | 'compacted' | 'lost'
+}
+
+/** What the log says about a position. */
+export type Standing =
+  | { readonly state: 'kept', readonly index: Index }
+  | { readonly state: 'compacted' | 'lost', readonly index: Index | null, readonly error: string }
+
+export interface Situation {
+  readonly record: Pick<Consumer, 'start' | 'movedIndex' | 'target' | 'recoveries'>
+  readonly checkpoint: Checkpoint
+  readonly resumes: boolean
+  /** The last applied event: what `resume` has returned, or without `resume` what the checkpoint says. */
+  readonly applied: string | null
+}
+
+const pendingTarget = ({ record, checkpoint }: Situation): Index | null =>
+  record.movedIndex > checkpoint.movedIndex ? record.target : null
+
+/** What a checkpoint has scanned or skipped counts only for a store that has the same last event. */
+const trustedScan = ({ checkpoint, applied }: Situation): Index | null =>
+  applied === checkpoint.applied ? checkpoint.scanned : null
+
+/** The position on which `startOf` depends, if any. One that a checkpoint vouches for may be long compacted. */
+export function positionToCheck (situation: Situation): string | null {
+  const matters = pendingTarget(situation) === null ? trustedScan(situation) === null : situation.resumes
+  return matters ? situation.applied : null
+}
+
+/**
+ * The entry after which a consumer goes on, or why it cannot.
+ *
+ * @param standing - of `positionToCheck`; null if there is none
+ */
+export function startOf (situation: Situation, standing: Standing | null): Index | 'oldest' | Obstacle {
+  const target = pendingTarget(situation)
+  // A store that is beyond the target wins. A holder may have followed the move, and crashed before its checkpoint.
+  if (target !== null) return standing?.state === 'kept' && standing.index > target ? standing.index : target
+  if (standing === null) return trustedScan(situation) ?? situation.record.start ?? 'oldest'
+  if (standing.state === 'kept') return standing.index
+  const { state, index: entry, error } = standing
+  return { state, entry, error, skipTo: state === 'lost' ? forkOf(situation) : null }
+}
+
+/** Where this history has parted from that of a lost position. The store has all events before it, and none after. */
+function forkOf ({ record: { recoveries }, checkpoint: { scanned } }: Situation): Index | null {
+  if (scanned === null) return recoveries.at(-1) ?? null
+  return recoveries.find(recovery => recovery > scanned) ?? scanned
+}
+
+/** Batches have at most `limit` events, until the consumer has passed the entry `through`. */
+export interface Narrowing { readonly limit: number, readonly through: number }
+
+export const batchLimit = (narrowing: Narrowing | null, scanned: number): number =>
+  narrowing !== null && scanned < narrowing.through ? narrowing.limit : BATCH.eventsMax
+
+export type BatchFailure =
+  | { readonly type: 'failed' | 'crashed', readonly error: string }
+  | { readonly type: 'invalid', readonly offset: number, readonly error: string }
+
+export interface Setback {
+  readonly narrowing: Narrowing
+  /** Null if the events before an invalid one are still to be applied. */
+  readonly obstacle: Obstacle | null
+}
+
+/**
+ * Narrow a batch down to the event that fails, by halving it. Each crash costs a restart, so after one the events go
+ * singly at once.
+ *
+ * @param indexes - of the events in the batch
+ */
+export function setbackOf (indexes: readonly number[], failure: BatchFailure): Setback {
+  const { error } = failure
+  const [first = 0] = indexes
+  if (failure.type === 'invalid') {
+    const narrowing = { limit: Math.max(1, failure.offset), through: first }
+    return { narrowing, obstacle: failure.offset > 0 ? null : { state: 'invalid', entry: first, error, skipTo: first } }
+  }
+  const limit = failure.type === 'crashed' ? 1 : Math.ceil(indexes.length / 2)
+  const entry = indexes.length === 1 ? first : null
+  return {
+    narrowing: { limit, through: indexes.at(-1) ?? first }, obstacle: { state: 'failing', entry, error, skipTo: entry }
+  }
+}
+
+export const retryDelayMs = (failures: number): number => backoffMs(failures, RETRY_MS, RETRY_MS_MAX)
+
+/** How long progress may stay unwritten; null if it is not worth a checkpoint. */
+export function checkpointDelayMs (written: Checkpoint, present: Checkpoint): number | null {
+  if (present.scanned === null) return null
+  // Until these are written, the next holder would make the decision again, perhaps with another result.
+  if (written.scanned === null || present.movedIndex !== written.movedIndex) return 0
+  const hasProgressed = present.applied !== written.applied || present.scanned - written.scanned >= IGNORED_ENTRIES_MAX
+  return hasProgressed ? CHECKPOINT_MS : null
+}

@@ -1,0 +1,238 @@
+/**
+ * Delivers the events of one consumer to its role: in order, one batch at a time, and with one more batch read ahead.
+ * It outlives the role's processes, and goes on scanning the log while the role sleeps.
+ *
+ * It has no timers. New entries call `work` at once, and the supervisor's rounds bring the time for retries and
+ * checkpoints.
+ */
+import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
+import type { Checkpoint, Consumer, ConsumerSpec } from '@hivemind/control'
+import type { ConsumerOutcome } from '@hivemind/role/protocol'
+import type { Events } from '../../history/event-reader.ts'
+import type { EventBatch, LoggedEvent } from '../../history/local-events.ts'
+import type { ConsumerStatus } from '../process/local-status.ts'
+import { type CheckpointStore, CheckpointWriter, standingOf } from './checkpoints.ts'
+import {
+  BATCH, type BatchFailure, batchLimit, type Narrowing, type Obstacle, positionToCheck, retryDelayMs, setbackOf, startOf
+} from './decisions.ts'
+
+export type CallOutcome = ConsumerOutcome | BatchFailure
+
+/** The role, as one of its consumers sees it. Its calls never reject. */
+export interface ConsumingRole {
+  /** A number for each time that the role begins to work, in a new process or under a new fence; otherwise null. */
+  readonly session: () => number | null
+  /** Whether it sleeps, and nothing has woken it yet. */
+  readonly isAsleep: () => boolean
+  readonly wake: () => void
+  readonly resume: () => Promise<CallOutcome>
+  readonly apply: (events: readonly LoggedEvent[]) => Promise<CallOutcome>
+}
+
+export interface DeliveryOptions {
+  readonly role: ConsumingRole
+  readonly events: Pick<Events, 'check' | 'first' | 'read'>
+  readonly checkpoints: CheckpointStore
+  readonly record: () => Consumer | undefined
+  /** The last entry that can be read. */
+  readonly end: () => Index
+  readonly nowMs: () => number
+  readonly warn: (message: string) => void
+}
+
+const NO_OBSTACLE = { entry: null, error: '', skipTo: null } as const
+
+export class Delivery {
+  readonly #options: DeliveryOptions
+  readonly #writer: CheckpointWriter
+  #spec: ConsumerSpec
+  /** How far it has come, which may not be written yet; null until the last checkpoint is read. */
+  #progress: Checkpoint | null = null
+  /** The entry after which the next batch begins; null if `#begin` must find it first. */
+  #after: Index | null = null
+  /** The session and the move for which that was tried last. */
+  #session: number | null = null
+  #move: ConsumerStatus['move'] = { index: 0, after: null }
+  #ahead: Promise<EventBatch | null> | null = null
+  #narrowing: Narrowing | null = null
+  #obstacle: Obstacle | null = null
+  #failures = 0
+  #retryAtMs = 0
+  #isWorking = false
+  #isClosed = false
+
+  constructor (options: DeliveryOptions, spec: ConsumerSpec) {
+    this.#options = options
+    this.#spec = spec
+    this.#writer = new CheckpointWriter(options.checkpoints, options.warn)
+  }
+
+  /** Take the declaration of the version that runs now, and do what has become due. */
+  update (spec: ConsumerSpec): void {
+    this.#spec = spec
+    const record = this.#options.record()
+    if (record !== undefined && this.#progress !== null)
+      this.#writer.update(record, this.#progress, this.#options.nowMs())
+    this.work()
+  }
+
+  /** Take steps until nothing is left to do. */
+  work (): void { if (!this.#isWorking) void this.#run() }
+
+  /** Deliver nothing more. */
+  close (): void { this.#isClosed = true }
+
+  /** Write the checkpoint now, so that a clean stop repeats no events. Never rejects. */
+  async flush (): Promise<void> {
+    const record = this.#options.record()
+    if (record !== undefined && this.#progress !== null) await this.#writer.flush(record, this.#progress)
+  }
+
+  status (): ConsumerStatus {
+    const record = this.#options.record()
+    const logged = record?.member === '' ? record.checkpoint : null
+    const { applied: position = null, scanned: index = null } = this.#progress ?? logged ?? {}
+    const lag = index === null ? null : Math.max(0, this.#options.end() - index)
+    const known = { name: this.#spec.name, position, index, lag, move: this.#move }
+    if (this.#awaitsAdmin(record)) return { ...known, ...NO_OBSTACLE, state: 'unconfirmed' }
+    if (this.#obstacle !== null) return { ...known, ...this.#obstacle }
+    return { ...known, ...NO_OBSTACLE, state: this.#after !== null && this.#hasRole() ? 'running' : 'starting' }
+  }
+
+  /** `resume` takes over the store, which may still belong to the cluster that was backed up. */
+  #awaitsAdmin (record: Consumer | undefined): boolean { return this.#spec.resumes && record?.isUnconfirmed === true }
+
+  #hasRole (): boolean { return this.#options.role.session() !== null || this.#options.role.isAsleep() }
+
+  async #run (): Promise<void> {
+    this.#isWorking = true
+    for (let step = this.#nextStep(); step !== null; step = this.#nextStep())
+      await step.catch((error: unknown) => this.#fail(error))
+    this.#isWorking = false
+  }
+
+  /** @returns the step that it has begun; null if there is nothing to do now */
+  #nextStep (): Promise<void> | null {
+    const record = this.#options.record()
+    if (record === undefined || !this.#mayWork(record)) return null
+    if (this.#isOutdated(record)) return this.#begin(record)
+    const hasStopped = this.#obstacle !== null && this.#obstacle.state !== 'failing'
+    if (hasStopped || this.#options.nowMs() < this.#retryAtMs) return null
+    if (this.#after === null) return this.#begin(record)
+    return this.#after < this.#options.end() ? this.#deliver(this.#after) : null
+  }
+
+  #mayWork (record: Consumer): boolean { return !this.#isClosed && !this.#awaitsAdmin(record) && this.#hasRole() }
+
+  /** Whether the role has started again, or an admin has moved the consumer. */
+  #isOutdated ({ movedIndex }: Consumer): boolean {
+    const session = this.#options.role.session()
+    return movedIndex !== this.#move.index || (session !== null && session !== this.#session)
+  }
+
+  async #begin (record: Consumer): Promise<void> {
+    const { role, events, end } = this.#options
+    this.#session = role.session()
+    this.#after = null
+    this.#ahead = null
+    if (this.#session === null) return role.wake()
+    const isMoved = record.movedIndex !== this.#move.index
+    if (isMoved) this.#clearObstacle()
+    try {
+      const checkpoint = this.#progress ?? await this.#writer.load(record)
+      this.#progress = checkpoint
+      const { resumes } = this.#spec
+      const outcome = resumes ? await this.#resume() : { type: 'resumed' as const, position: checkpoint.applied }
+      if (outcome.type !== 'resumed') return this.#failResume(outcome)
+      const situation = { record, checkpoint, resumes, applied: outcome.position }
+      const position = positionToCheck(situation)
+      const start = startOf(situation, position === null ? null : await standingOf(events, position))
+      if (typeof start === 'object') return this.#holdUp(start)
+      const scanned = start === 'oldest' ? (await events.first()).index : start
+      const movedIndex = toIndex(Math.max(record.movedIndex, checkpoint.movedIndex))
+      this.#progress = { applied: outcome.position, scanned, movedIndex }
+      this.#after = scanned
+      // That `resume` works says nothing about an event that fails, unless the store has it after all.
+      const isPassed = scanned !== checkpoint.scanned || scanned >= end()
+      if (isPassed || this.#obstacle?.state !== 'failing') this.#clearObstacle()
+    } finally {
+      if (isMoved || this.#move.after === null) this.#move = { index: record.movedIndex, after: this.#after }
+    }
+  }
+
+  /** Reading the checkpoint takes time, in which the right to take over the store may have ended. */
+  async #resume (): Promise<CallOutcome> {
+    const record = this.#options.record()
+    return record !== undefined && this.#mayWork(record) ? await this.#options.role.resume() : { type: 'interrupted' }
+  }
+
+  async #deliver (after: Index): Promise<void> {
+    const { role, end } = this.#options
+    const batch = await this.#ahead ?? await this.#read(after)
+    const { events, scanned: { index: scanned } } = batch
+    this.#ahead = null
+    const record = this.#options.record()
+    if (record === undefined || !this.#mayWork(record) || this.#isOutdated(record)) return
+    if (scanned <= after) throw new Error(`entry ${after + 1} cannot be read at present`)
+    if (events.length === 0) return this.#advance(batch)
+    if (role.session() === null) return role.wake()
+    const applying = role.apply(events)
+    if (scanned < end()) this.#ahead = this.#read(scanned).catch(() => null) // An error comes again in its turn.
+    const outcome = await applying
+    if (outcome.type === 'applied') this.#advance(batch)
+    else this.#failBatch(events, outcome)
+  }
+
+  async #read (after: Index): Promise<EventBatch> {
+    const limit = batchLimit(this.#narrowing, after)
+    return await this.#options.events.read({ after, types: this.#spec.events, limit, bytesMax: BATCH.bytesMax })
+  }
+
+  #advance ({ events, scanned: { index: scanned } }: EventBatch): void {
+    this.#progress &&= { ...this.#progress, applied: events.at(-1)?.position ?? this.#progress.applied, scanned }
+    this.#after = scanned
+    if (scanned >= (this.#narrowing?.through ?? 0)) this.#narrowing = null
+    this.#clearObstacle()
+  }
+
+  #clearObstacle (): void {
+    this.#obstacle = null
+    this.#failures = 0
+    this.#retryAtMs = 0
+  }
+
+  #failResume (outcome: CallOutcome): void {
+    this.#holdUp('error' in outcome ? { ...NO_OBSTACLE, state: 'failing', error: `resume: ${outcome.error}` } : null)
+    this.#backOff()
+  }
+
+  /** Narrowing ends after a few steps, so only a single event waits for its next try. */
+  #failBatch (events: readonly LoggedEvent[], outcome: CallOutcome): void {
+    const setback = 'error' in outcome ? setbackOf(events.map(({ index }) => index), outcome) : null
+    this.#narrowing = setback?.narrowing ?? this.#narrowing
+    this.#holdUp(setback?.obstacle ?? null)
+    if (setback === null || events.length === 1) this.#backOff()
+  }
+
+  /** The log or the checkpoint could not be read. */
+  #fail (error: unknown): void {
+    const isCompacted = error instanceof HivemindError && error.code === 'HIVE_LOG_COMPACTED'
+    const entry = isCompacted && this.#after !== null ? this.#after + 1 : null
+    this.#holdUp({ state: isCompacted ? 'compacted' : 'failing', entry, error: (error as Error).message, skipTo: null })
+    this.#backOff()
+  }
+
+  /** The next step asks for the position again, since a call that has failed may still have had its effect. */
+  #holdUp (obstacle: Obstacle | null): void {
+    this.#after = null
+    this.#ahead = null
+    if (obstacle === null) return
+    if (obstacle.state !== this.#obstacle?.state) this.#options.warn(`${obstacle.state}: ${obstacle.error}`)
+    this.#obstacle = obstacle
+  }
+
+  #backOff (): void {
+    this.#failures++
+    this.#retryAtMs = this.#options.nowMs() + retryDelayMs(this.#failures)
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * The consumers of one role on this node. It keeps a `Delivery` for each, carries their calls to the role's process,
+ * and notices a call that hangs. The supervisor loads this file only for a role that consumes.
+ */
+import { join } from 'node:path'
+import type { Index } from '@hivemind/base'
+import { type Consumer, type ConsumerSpec, consumerAt, fenceOf, type Role } from '@hivemind/control'
+import type { ConsumerCall, FromAgent, FromRole } from '@hivemind/role/protocol'
+import { type ConsumerStatus, STALLED_MS } from '../process/local-status.ts'
+import { type NodeServices, roleDirectory } from '../process/node-services.ts'
+import { localCheckpoints, loggedCheckpoints } from './checkpoints.ts'
+import { type CallOutcome, type ConsumingRole, Delivery } from './delivery.ts'
+
+/** What the consumers use of the role's supervisor. */
+export interface ConsumerHost extends Pick<ConsumingRole, 'session' | 'isAsleep' | 'wake'> {
+  readonly nowMs: () => number
+  readonly send: (message: FromAgent) => void
+  readonly kill: (reason: string) => void
+  readonly keepAwake: (work: () => Promise<CallOutcome>) => Promise<CallOutcome>
+}
+
+export interface ConsumerTerms {
+  /** The version that this node runs. */
+  readonly role: Role
+  readonly fence: Index
+  readonly degraded: boolean
+  /** The role's `stallMs`. */
+  readonly limitMs: number
+}
+
+interface RunningCall {
+  readonly type: ConsumerCall['type']
+  /** The event, if the batch has only one. */
+  readonly entry: number | null
+  readonly movedIndex: Index | undefined
+  readonly end: (outcome: CallOutcome) => void
+  progressedAtMs: number
+}
+
+const stallText = ({ type }: RunningCall, ms: number): string =>
+  `${type} has made no progress for over ${Math.round(ms / 1_000)} s`
+
+export class RoleConsumers {
+  readonly #node: NodeServices
+  readonly #host: ConsumerHost
+  readonly #deliveries = new Map<string, Delivery>()
+  readonly #calls = new Map<string, RunningCall>()
+  readonly #unsubscribe: () => void
+  #terms: ConsumerTerms
+
+  constructor (node: NodeServices, host: ConsumerHost, terms: ConsumerTerms) {
+    this.#node = node
+    this.#host = host
+    this.#terms = terms
+    this.#unsubscribe = node.appliedIndex.subscribe(() => {
+      for (const delivery of this.#deliveries.values()) delivery.work()
+    })
+  }
+
+  /** Whether the role has a call that it has not answered. */
+  get isBusy (): boolean { return this.#calls.size > 0 }
+
+  update (terms: ConsumerTerms): void {
+    const { role: { consumes = [], holders }, fence } = terms
+    // Under a new grant, another holder may have worked in between, so the position comes from the log again.
+    const isSameGrant = holders === this.#terms.role.holders && (holders === 0 || fence === this.#terms.fence)
+    this.#terms = terms
+    for (const [name, delivery] of this.#deliveries) {
+      if (isSameGrant && consumes.some(spec => spec.name === name)) continue
+      this.#deliveries.delete(name)
+      delivery.close()
+      if (isSameGrant) void delivery.flush()
+    }
+    for (const spec of consumes) (this.#deliveries.get(spec.name) ?? this.#addDelivery(spec)).update(spec)
+    for (const [name, call] of this.#calls) this.#checkProgress(name, call)
+  }
+
+  receive (message: FromRole & { readonly type: 'consumed' | 'consuming' }): void {
+    const call = this.#calls.get(message.consumer)
+    if (call === undefined) return
+    if (message.type === 'consumed') call.end(message.outcome)
+    else call.progressedAtMs = this.#host.nowMs()
+  }
+
+  /** The role's process has exited. After a crash, the event that it was applying may be to blame. */
+  exited (reason: string, isCrash: boolean): void {
+    const error = `the role's process has ended: ${reason}`
+    for (const call of this.#calls.values()) call.end(isCrash ? { type: 'crashed', error } : { type: 'interrupted' })
+  }
+
+  status (): readonly ConsumerStatus[] {
+    return [...this.#deliveries].map(([name, delivery]) => {
+      const call = this.#calls.get(name)
+      if (call === undefined || this.#host.nowMs() - call.progressedAtMs < STALLED_MS) return delivery.status()
+      const { entry } = call
+      return { ...delivery.status(), state: 'stalled', entry, skipTo: entry, error: stallText(call, STALLED_MS) }
+    })
+  }
+
+  /** Call it when the role's process has ended for good. Never rejects. */
+  async stop (): Promise<void> {
+    const { self, control, degraded } = this.#node
+    const { role, fence } = this.#terms
+    const deliveries = [...this.#deliveries.values()]
+    this.#unsubscribe()
+    for (const delivery of deliveries) delivery.close()
+    const mayWrite = role.holders === 0 || (!degraded() && fenceOf(control(), role.id, self.id) === fence)
+    if (mayWrite) await Promise.all(deliveries.map(async delivery => await delivery.flush()))
+  }
+
+  #addDelivery (spec: ConsumerSpec): Delivery {
+    const { control, events, appliedIndex, log, self } = this.#node
+    const { role, fence } = this.#terms
+    const { name } = spec
+    const about = () => ({ consumer: name, lineage: String(control().lineage) })
+    const file = join(roleDirectory(this.#node, '.checkpoints'), `${role.id}.${name}`)
+    const delivery = new Delivery({
+      events, nowMs: this.#host.nowMs, end: () => appliedIndex.value,
+      record: () => consumerAt(control(), role, name, self.id),
+      checkpoints: role.holders === 0 ? localCheckpoints(file, events) : loggedCheckpoints(this.#node, fence),
+      warn: message => log.warn({ role: role.id }, `consumer ${name}: ${message}`),
+      role: {
+        ...this.#host,
+        resume: async () => await this.#call({ type: 'resume', ...about() }, null),
+        apply: async batch => await this.#call(
+          { type: 'apply', ...about(), events: batch }, batch.length === 1 ? batch[0]?.index ?? null : null
+        )
+      }
+    }, spec)
+    this.#deliveries.set(name, delivery)
+    return delivery
+  }
+
+  #recordOf (name: string): Consumer | undefined {
+    return consumerAt(this.#node.control(), this.#terms.role, name, this.#node.self.id)
+  }
+
+  async #call (call: ConsumerCall, entry: number | null): Promise<CallOutcome> {
+    const { type, consumer } = call
+    if (this.#host.session() === null || this.#calls.has(consumer)) return { type: 'interrupted' }
+    const { promise, resolve: end } = Promise.withResolvers<CallOutcome>()
+    const movedIndex = this.#recordOf(consumer)?.movedIndex
+    this.#calls.set(consumer, { type, entry, movedIndex, end, progressedAtMs: this.#host.nowMs() })
+    this.#host.send({ type: 'consume', call })
+    const outcome = await this.#host.keepAwake(() => promise)
+    this.#calls.delete(consumer)
+    return outcome
+  }
+
+  /** A move cannot be followed while a call runs, so it also ends a stall of a role that declares no limit. */
+  #checkProgress (name: string, call: RunningCall): void {
+    const nowMs = this.#host.nowMs()
+    if (this.#terms.degraded) call.progressedAtMs = nowMs // It may be waiting for a quorum.
+    const isMoved = this.#recordOf(name)?.movedIndex !== call.movedIndex
+    const limitMs = Math.min(this.#terms.limitMs, isMoved ? STALLED_MS : Infinity)
+    if (nowMs - call.progressedAtMs >= limitMs) this.#host.kill(`consumer ${name}: ${stallText(call, limitMs)}`)
+  }
+}
