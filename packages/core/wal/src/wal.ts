@@ -119,7 +119,8 @@ class DiskWal implements Wal {
       next += span.offsets.length
     }
     const read = await Promise.all(parts.map(part => ('segment' in part ? readSpan(part) : [part])))
-    return read.flat()
+    // Most reads have one part, and flattening it takes as long as its checksums.
+    return read.length === 1 ? read[0] as readonly StoredEntry[] : read.flat()
   }
 
   readCached (from: Index, through: Index): readonly StoredEntry[] | null {
