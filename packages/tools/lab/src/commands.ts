@@ -4,8 +4,9 @@ import { type Context, defineCommand, errorOf, pause, usageError } from '@hivemi
 import { stopAgents } from '@hivemind/command/local-agent'
 import { formatDuration, showOrWatch } from '@hivemind/command/output'
 import { openLabConsole } from './cluster/console.ts'
+import { demoText, enableDemoRoles } from './cluster/demo-roles.ts'
 import {
-  choosePorts, deleteLab, type Lab, labDirOf, planLab, readLab, requireLab, runningOf
+  choosePorts, deleteLab, type Lab, type LabAgent, labDirOf, planLab, readLab, requireLab, runningOf
 } from './cluster/lab-file.ts'
 import { ISOLATIONS } from './cluster/own-network.ts'
 import { restartLab, startLab } from './cluster/start.ts'
@@ -16,12 +17,22 @@ const STOP_MS = 10_000
 const REFRESH_MS = 500
 const PID_WRITTEN_MS = 1_000
 
+interface Hints {
+  /** The commands to try, which may depend on the present state of the lab. */
+  readonly text: () => Promise<string>
+  /** An agent that these commands do not crash, and that can therefore serve the console. */
+  readonly spared: LabAgent | undefined
+}
+
 export const labUp = defineCommand({
   name: 'lab up',
   about: 'Start a test cluster on this machine and show its status until Ctrl-C.',
   details: 'The lab consists of real agents, started with init, join-token create and join. A stopped lab continues ' +
     'with its data, unless you use --fresh. With --detach, the lab runs until hivemind lab down.',
-  examples: ['hivemind lab up', 'hivemind lab up --voters 5 --members 3', 'hivemind lab up --detach -o json'],
+  examples: [
+    'hivemind lab up', 'hivemind lab up --demo', 'hivemind lab up --voters 5 --members 3',
+    'hivemind lab up --detach -o json'
+  ],
   operands: [],
   options: {
     voters: { kind: 'count', value: 'N', default: '3', about: 'Number of voters.' },
@@ -31,6 +42,7 @@ export const labUp = defineCommand({
       kind: 'count', value: 'PORT', default: '0',
       about: 'First port. The agents use consecutive ports; 0 selects free ones.'
     },
+    demo: { kind: 'flag', about: 'Enable the roles host and dns, and an example role that adds up orders from the log.' },
     fresh: { kind: 'flag', about: 'Delete the data of a stopped lab first.' },
     detach: { kind: 'flag', about: 'Keep the lab running in the background.' }
   },
@@ -61,7 +73,12 @@ export const labUp = defineCommand({
       const whole = again ?? await startLab(context, dir, lab.agents)
       const note = again === null ? '' : ', with existing data (use --fresh to start over)'
       context.progress.done(`${whole.agents.length} agents up in ${formatDuration(performance.now() - began)}${note}`)
-      return await (options.detach ? leaveRunning(context, dir, whole) : watchLab(context, dir, whole))
+      if (options.demo) await enableDemoRoles(context, whole)
+      const [first, second = first] = whole.agents
+      const hints: Hints = options.demo
+        ? { text: () => demoText(context, whole), spared: first }
+        : { text: async () => nextCommands(dir, whole, context.io.env), spared: second }
+      return await (options.detach ? leaveRunning(context, dir, whole, hints) : watchLab(context, dir, whole, hints))
     } catch (error) {
       // An agent may not have written its pid yet, so stop the agents twice.
       await stopAgents(context, runningOf(lab), STOP_MS, 'kill')
@@ -83,30 +100,27 @@ function assertStopped (dir: string, lab: Lab | null): void {
   )
 }
 
-async function leaveRunning (context: Context, dir: string, lab: Lab): Promise<ExitCode> {
+async function leaveRunning (context: Context, dir: string, lab: Lab, hints: Hints): Promise<ExitCode> {
   const { shown } = await showLab(context, dir, lab)
   context.output.show(shown)
-  if (context.output.form === 'table')
-    context.progress.print(`\n${nextCommands(dir, lab, context.io.env)}`)
+  if (context.output.form === 'table') context.progress.print(`\n${await hints.text()}`)
   return EXIT.ok
 }
 
 /** Show the status of the lab until Ctrl-C, then stop it. */
-async function watchLab (context: Context, dir: string, lab: Lab): Promise<ExitCode> {
+async function watchLab (context: Context, dir: string, lab: Lab, hints: Hints): Promise<ExitCode> {
   const { output, progress, io } = context
-  // The hints suggest to crash the first agent.
-  const { dataDir = '' } = lab.agents[1] ?? lab.agents[0] ?? {}
-  const address = await openLabConsole(context, dataDir)
-  const hints = nextCommands(dir, lab, io.env)
+  const address = await openLabConsole(context, hints.spared?.dataDir ?? '')
   const live = output.style.width !== null
-  if (!live && output.form === 'table') progress.print(`\n${hints}\n\nCtrl-C stops the lab`)
+  if (!live && output.form === 'table') progress.print(`\n${await hints.text()}\n\nCtrl-C stops the lab`)
   let before = ''
   while (!io.stop.aborted) {
     const { shown } = await showLab(context, dir, lab)
     const facts = importantFields(shown.item)
-    if (live && output.form === 'table')
-      output.redraw({ ...shown, text: style => `${shown.text(style)}\n\n${address}\n\n${hints}\n\nCtrl-C stops the lab` })
-    else if (facts !== before) output.redraw(shown)
+    if (live && output.form === 'table') {
+      const footer = `${address}\n\n${await hints.text()}\n\nCtrl-C stops the lab`
+      output.redraw({ ...shown, text: style => `${shown.text(style)}\n\n${footer}` })
+    } else if (facts !== before) output.redraw(shown)
     before = facts
     await pause(REFRESH_MS, io.stop)
   }

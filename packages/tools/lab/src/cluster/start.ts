@@ -79,7 +79,10 @@ export async function runCommand (
     }
   }
   const exit = await context.program.run([...words, '--timeout', TIMEOUT, '-o', 'json'], inner)
-  if (exits.includes(exit) && out !== '') return (JSON.parse(out) as { item: unknown }).item
+  if (exits.includes(exit) && out !== '') {
+    const { item, items } = JSON.parse(out) as { item?: unknown, items?: unknown }
+    return item ?? items
+  }
   throw new HivemindError(
     errorIn(errors) ??
       errorOf('HIVE_CLI_UNEXPECTED', `hivemind ${words.slice(0, 2).join(' ')} ended with exit code ${exit}`)

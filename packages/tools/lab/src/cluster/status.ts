@@ -1,4 +1,5 @@
 /** Shows a lab: its agents, its status, and commands to try. */
+import type { Client } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError, shellWord } from '@hivemind/base'
 import { type Context, defaultLabDir, dial, socketAddr } from '@hivemind/command'
 import { readStatus } from '@hivemind/command/health'
@@ -11,7 +12,7 @@ const DEADLINE_MS = 2_000
 /** The agents of a lab, and the status of its cluster. */
 export async function showLab (context: Context, dir: string, lab: Lab): Promise<{ shown: Result, exit: ExitCode }> {
   const agents = lab.agents.map(agent => ({ ...agent, pid: runningPid(agent.dataDir) }))
-  const status = await firstStatus(context, lab)
+  const status = await askFirstAgent(context, lab, client => readStatus({ client: async () => client }))
   const text = (style: Style): string =>
     [
       renderTable({
@@ -39,12 +40,15 @@ export async function showLab (context: Context, dir: string, lab: Lab): Promise
   return { shown, exit: status?.exit ?? EXIT.unreachable }
 }
 
-async function firstStatus (context: Context, lab: Lab): Promise<Awaited<ReturnType<typeof readStatus>> | null> {
+/** @returns the answer of the first agent that gives one, or null */
+export async function askFirstAgent<Answer> (
+  context: Context, lab: Lab, ask: (client: Client) => Promise<Answer>
+): Promise<Answer | null> {
   for (const { dataDir } of lab.agents) {
     if (runningPid(dataDir) === null) continue
     const client = await dial(socketAddr(dataDir), Math.min(DEADLINE_MS, context.globals.timeout))
     try {
-      return await readStatus({ client: async () => client })
+      return await ask(client)
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error
     } finally {
@@ -54,14 +58,19 @@ async function firstStatus (context: Context, lab: Lab): Promise<Awaited<ReturnT
   return null
 }
 
+/** Where npm has not installed the program, npx would fetch somebody else's package of that name. */
+export const programIn = (env: NodeJS.ProcessEnv): string =>
+  env['npm_execpath'] === undefined ? 'hivemind' : 'npx hivemind'
+
+export type Suggestion = readonly [command: string, about: string]
+
 /** Commands to try next, ready to paste. */
 export function nextCommands (dir: string, lab: Lab, env: NodeJS.ProcessEnv): string {
-  // Where npm has not installed the program, npx would fetch somebody else's package of that name.
-  const program = env['npm_execpath'] === undefined ? 'hivemind' : 'npx hivemind'
+  const program = programIn(env)
   const dataDirs = lab.agents.map(({ dataDir }) => shellWord(dataDir))
   const [first, second = first, last = second] = [dataDirs[0], dataDirs[1], dataDirs.at(-1)]
   const more = dir === defaultLabDir(env) ? '' : ` --dir ${shellWord(dir)}`
-  const rows: ReadonlyArray<readonly [command: string, about: string]> = [
+  return suggestionsText([
     [`export HIVEMIND_DATA_DIR=${first}`, 'use the first agent'],
     [`${program} status`, 'show the cluster'],
     [`${program} ui --write`, 'see and change it in a browser'],
@@ -72,7 +81,10 @@ export function nextCommands (dir: string, lab: Lab, env: NodeJS.ProcessEnv): st
     [`${program} status --data-dir ${second}`, 'see how the others react'],
     [`${program} agent start --data-dir ${first}`, 'start it again'],
     [`${program} lab down${more}`, 'stop the lab']
-  ]
+  ])
+}
+
+export function suggestionsText (rows: readonly Suggestion[]): string {
   const width = Math.max(...rows.map(([command]) => command.length)) + 2
   const lines = rows.map(([command, about]) => `  ${command.padEnd(width)}# ${about}`)
   return ['Try this in another terminal:', ...lines].join('\n')
