@@ -14,6 +14,7 @@ import type { ResourceQuery } from './context/resources.ts'
 import { SECRET_REQUEST, SECRET_WRITE_REQUEST } from './context/secrets.ts'
 import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from './context/writes.ts'
 import { receiveAsk } from './definition/asks.ts'
+import type { LoggedEvent } from './definition/consumers.ts'
 import type { Role } from './definition/definition.ts'
 import type { ReleaseReason } from './definition/hooks.ts'
 import { LOSSES_ASK, limitLosses, type ProposedChange } from './definition/losses.ts'
@@ -21,6 +22,7 @@ import { errorFrom, errorOf } from './errors.ts'
 import {
   AgentDouble, answerMembership, type CauseAndReason, causeAndReason, eventsIn, SecretsDouble, withoutReadiness
 } from './harness/agent-double.ts'
+import { type Delivered, LogDouble } from './harness/log-double.ts'
 import { RegistryDouble } from './harness/registry-double.ts'
 import { SentRows } from './harness/sent-rows.ts'
 import type { Metric } from './monitoring/metrics.ts'
@@ -71,6 +73,7 @@ export class Harness {
   #runner: Runner
   readonly #registry: RegistryDouble
   readonly #secrets: SecretsDouble
+  readonly #log: LogDouble
   #writeError: { readonly code: string, readonly message: string } | null = null
   #isWritten = false
 
@@ -87,6 +90,7 @@ export class Harness {
     this.#state = { self, members: [], resources: [], feeds: [], degraded: false, capabilities: role.manifest.performs }
     this.#registry = new RegistryDouble(role.manifest)
     this.#secrets = new SecretsDouble(secrets)
+    this.#log = new LogDouble(role.consumers ?? {})
     this.#runner = this.#start()
   }
 
@@ -114,8 +118,25 @@ export class Harness {
   /** Grant the role, with a new fence. */
   grant (): this {
     this.#fence = ++this.#index
+    this.#log.restart()
     this.#update()
     return this
+  }
+
+  /** Append an event, as a client does. Consumers get it with the next `deliver`, like the role's own events. */
+  append (type: string, payload: unknown = null): LoggedEvent {
+    return this.#log.append(++this.#index, type, payload, `person:test@${this.#self.name}`)
+  }
+
+  /**
+   * Give each consumer the events that it lacks, as one batch. After `grant`, `crash` or `restart`, it continues from
+   * its `resume`, or else gets its last batch again.
+   *
+   * @throws when a payload is invalid, or `resume` or `apply` fails; the next call tries again
+   */
+  async deliver (): Promise<Delivered> {
+    await this.settled()
+    return await this.#log.deliver(this.#runner, this.#state.lineage ?? 'test')
   }
 
   /** Run an action, as a task does. */
@@ -231,6 +252,7 @@ export class Harness {
   async stop (): Promise<void> { await this.#runner.stop() }
 
   #start (): Runner {
+    this.#log.restart()
     this.#sent = new SentRows(this.#role.track === undefined)
     return new Runner(withoutReadiness(this.#role), {
       self: this.#self,
@@ -305,6 +327,10 @@ export class Harness {
     const resources = this.#registry.write(structuredClone(fact), this.#state.resources)
     this.written.push(one)
     const place = { index: ++this.#index, term: 1, epoch: 1 }
+    if (fact.type === 'event-appended') {
+      const actor = `role:${this.#role.manifest.name}@${this.#self.name}`
+      this.#log.append(place.index, fact.body.event, fact.body.payload ?? null, actor)
+    }
     if (resources !== this.#state.resources) {
       this.#state = { ...this.#state, resources }
       this.#update()

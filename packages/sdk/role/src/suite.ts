@@ -98,6 +98,29 @@ const CHECKS: Readonly<Record<string, Check>> = {
     })
 }
 
+/** Consumers write to real stores, so they are called only for a sample that brings events. */
+const CONSUMER_CHECKS: Readonly<Record<string, Check>> = {
+  'its consumers apply events, and continue after a restart': async (role, sample, timeoutMs) =>
+    await withHarness(role, sample, async cluster => {
+      const checking = consumersFlaw(cluster.apply(sample.state).grant(), role, sample)
+      return await finishesWithin(checking, timeoutMs) ? await checking : 'they do not return in time'
+    })
+}
+
+async function consumersFlaw (cluster: Harness, role: Role, { events = [] }: Sample): Promise<string | null> {
+  const { consumes = [] } = role.manifest
+  const stray = events.find(({ type }) => !consumes.some(consumer => consumer.events.includes(type)))
+  if (stray !== undefined) return `no consumer declares the event ${stray.type}`
+  for (const { type, payload } of events) cluster.append(type, payload)
+  const first = await cluster.deliver()
+  const second = await cluster.restart().deliver()
+  const isRepeated = (name: string): boolean =>
+    second[name]?.some(({ index }) => first[name]?.some(event => event.index === index)) === true
+  const repeating = consumes.find(({ name, resumes }) => resumes && isRepeated(name))
+  if (repeating === undefined) return null
+  return `consumer ${repeating.name} applies events twice: resume does not return the position of the last one`
+}
+
 /**
  * Run all checks on a role.
  *
@@ -107,7 +130,8 @@ const CHECKS: Readonly<Record<string, Check>> = {
 export async function conform (role: Role, timeoutMs = TIMEOUT_MS): Promise<readonly Finding[]> {
   const findings: Finding[] = []
   for (const [at, sample] of role.samples.entries()) {
-    for (const [check, run] of Object.entries(CHECKS)) {
+    const checks = sample.events === undefined ? CHECKS : { ...CHECKS, ...CONSUMER_CHECKS }
+    for (const [check, run] of Object.entries(checks)) {
       const reason = await run(role, sample, timeoutMs).catch(locatedMessage)
       findings.push({ check, sample: at, ok: reason === null, reason: reason ?? '' })
     }
@@ -134,12 +158,10 @@ async function withHarness (
   }
 }
 
-async function finishesWithin (work: Promise<void>, timeoutMs: number): Promise<boolean> {
+async function finishesWithin (work: Promise<unknown>, timeoutMs: number): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<false>(resolve => { timer = setTimeout(() => resolve(false), timeoutMs) })
-  const done = await Promise.race([work.then(() => true as const), late])
-  clearTimeout(timer)
-  return done
+  return await Promise.race([work.then(() => true), late]).finally(() => clearTimeout(timer))
 }
 
 const stateOf = (state: Partial<RoleState>): RoleState => ({

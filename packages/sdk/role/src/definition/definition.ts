@@ -43,6 +43,8 @@ export interface Sample {
   /** Values of the secrets that the role reads, by name. */
   readonly secrets?: Readonly<Record<string, string | Uint8Array>>
   readonly state: Partial<Omit<RoleState, 'self'>>
+  /** Events for its consumers. They are really applied, so `config` must name an empty store for tests. */
+  readonly events?: ReadonlyArray<{ readonly type: string, readonly payload: unknown }>
 }
 
 type Collector<Config, View, Item> = (context: Context<Config, View>) => Promise<readonly Item[]> | readonly Item[]
