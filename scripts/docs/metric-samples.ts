@@ -57,6 +57,7 @@ export const expositionWith = async (role: string, metrics: readonly Metric[]): 
     node: {
       view: () => ({ members: [], voters: [], requests: [], source: {}, refusedFrames: { [ANY]: 0 } }),
       agentStatus: () => ({ version: ANY, nodeVersion: ANY }),
+      roleStatus: () => ({ consumers: [{ name: ANY, index: 0, lag: 0 }] }),
       monitor: {
         knownProblems: () => [{ role: ANY, type: ANY, object: ANY, severity: ANY }],
         roleMetrics: () => new Map([[role, { metrics, dropped: 0 }]])

@@ -17,7 +17,7 @@ import { until } from './until.ts'
 
 export { until }
 
-const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
+export const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const LITE = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind-lite.js', import.meta.url))
 /** The program that users run; `scripts/testing/build.ts` builds it first. */
 const AGENT = fileURLToPath(new URL('../../packages/node/agent/bundle/main.js', import.meta.url))

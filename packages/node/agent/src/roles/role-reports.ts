@@ -14,6 +14,7 @@ import { finding } from '../monitoring/problem-types/index.ts'
 import type { RecentUpdate, RoleFault } from '../monitoring/problem-types/roles.ts'
 import { VERSION } from '../version.ts'
 import { changedParts } from './code/manifest-changes.ts'
+import { ConsumerWatch } from './consumer-findings.ts'
 import { type CrashLoop, withCrashLoop } from './footprint/program-exits.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 
@@ -40,6 +41,7 @@ export class RoleReports {
    * mean that they are solved.
    */
   readonly #reported = new WeakMap<ReportingRole, readonly Finding[]>()
+  readonly #consumerWatches = new WeakMap<ReportingRole, ConsumerWatch>()
 
   /** @param roles - those that this node holds, by name */
   constructor (
@@ -63,8 +65,15 @@ export class RoleReports {
       const own = roleFindings(name, this.#node, status, role.keepsExiting, update)
       const upgrade = upgradeFindings(this.#control(), name, role.manifest)
       const loop = loopFindings(name, this.#node, role.writeLoop)
-      return [...own.length > 0 ? own : failure, ...loop, ...upgrade, ...reported]
+      const consumers = this.#consumerWatchOf(name, role).check(status.consumers ?? [], performance.now())
+      return [...own.length > 0 ? own : failure, ...consumers, ...loop, ...upgrade, ...reported]
     }))).flat()
+  }
+
+  #consumerWatchOf (name: string, role: ReportingRole): ConsumerWatch {
+    const watch = this.#consumerWatches.get(role) ?? new ConsumerWatch(name, this.#node)
+    this.#consumerWatches.set(role, watch)
+    return watch
   }
 
   /** @returns why the role did not tell its problems */

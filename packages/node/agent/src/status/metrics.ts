@@ -6,7 +6,10 @@ import type { StatusSource } from './status.ts'
 export async function exposition (source: StatusSource): Promise<string> {
   const { monitor } = source.node
   const [problems, roles] = await Promise.all([monitor.knownProblems(), monitor.roleMetrics()])
-  return expositionText([...ofNode(source), ...ofProcess(source), ...ofProblems(problems), ...ofRoles(roles)])
+  return expositionText([
+    ...ofNode(source), ...ofProcess(source), ...ofProblems(problems), ...ofConsumers(source, [...roles.keys()]),
+    ...ofRoles(roles)
+  ])
 }
 
 /** The metrics of the agent alone. They contain no names or values from roles, so they can go into a bug report. */
@@ -80,6 +83,21 @@ function ofProblems (problems: readonly ClusterProblem[]): readonly Family[] {
     samples: problems.map(({ role, type, object, severity }) =>
       [{ role, type, object: object.replace(/^(user|person)\/.*/, '$1'), severity }, 1])
   }]
+}
+
+/** A value that is unknown has no sample, because a lag of 0 would look healthy. */
+function ofConsumers ({ node }: StatusSource, roles: readonly string[]): readonly Family[] {
+  const consumers = roles.flatMap(role => (node.roleStatus(role)?.consumers ?? []).map(({ name, state, index, lag }) =>
+    ({ labels: { role, consumer: name }, up: Number(state === 'running'), index, lag })))
+  const family = (field: 'up' | 'index' | 'lag', about: string): Family => ({
+    name: `role_consumer_${field}`, type: 'gauge', about,
+    samples: consumers.flatMap(({ labels, [field]: value }) => value === null ? [] : [[labels, value] as const])
+  })
+  return [
+    family('up', 'Whether a consumer on this node is running, and neither fails nor waits.'),
+    family('index', 'The last entry of the log that a consumer has applied or passed.'),
+    family('lag', 'Entries of any type that this node has after that entry.')
+  ]
 }
 
 function ofRoles (roles: ReadonlyMap<string, RoleMetrics | null>): readonly Family[] {

@@ -8,6 +8,7 @@ export const LITE_COMMANDS = {
   'status': 'Show a summary of the cluster. This is the default.',
   'nodes': 'List the nodes, their state and their roles.',
   'log': 'Show the latest log entries. Use -f to follow.',
+  'consumers': 'List the consumers of roles, with their position and lag.',
   ...Object.fromEntries(LITE_QUERIES.map(({ name, about }) => [name, about])),
   'health': 'Print one line for monitoring. Exit code 0 ok, 1 warning, 2 critical, 3 unknown.',
   'who-leads': 'Print the name of the leader. Exit code 7 if there is none.',

@@ -19,6 +19,8 @@ const READS = {
   'member-list': '/v1/members',
   'control-plane-list': '/v1/control-plane',
   'log-read': '/v1/log',
+  'role-list': '/v1/roles',
+  'role-nodes': '/v1/roles/{name}/nodes',
   'role-look': '/v1/roles/{name}/asks/{ask}'
 } as const satisfies { readonly [Name in keyof typeof PATHS]?: (typeof PATHS)[Name]['path'] }
 type Read = keyof typeof READS

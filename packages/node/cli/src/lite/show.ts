@@ -1,12 +1,13 @@
 /** The commands of `hivemind-lite`. Each one prints the age of its data. */
-import type { LogRow, Meta } from '@hivemind/api'
+import type { LogRow, Meta, Role, RoleNode } from '@hivemind/api'
 import { type LiteSummary, verdictOf } from '@hivemind/api/health'
-import { EXIT } from '@hivemind/base'
+import { EXIT, HivemindError } from '@hivemind/base'
 import type { LiteQuery } from '@hivemind/command/clients'
 import { exitOfStatus, severityText, stateText, statusText } from '@hivemind/command/health'
 import {
   conditionWord, formatDuration, type Output, paint, printable, type Result, renderTable, type Style
 } from '@hivemind/command/output'
+import { consumerRows, consumersTable } from '../terminal/consumers-text.ts'
 import { contactText, rowText } from '../terminal/log-text.ts'
 import { rolesText } from '../terminal/roles-text.ts'
 import { VERSION } from '../version.ts'
@@ -31,6 +32,7 @@ export async function show (
     case 'status': return await showStatus(reader)
     case 'nodes': return await showNodes(reader)
     case 'log': return await showLog(reader, number)
+    case 'consumers': return await showConsumers(reader)
     case 'health': return await showHealth(reader)
     case 'who-leads': return await showLeader(reader)
     case 'version': return await showVersion(reader)
@@ -126,6 +128,25 @@ async function showLog (reader: Reader, number: number): Promise<LiteResult> {
   return {
     shown: { kind, items, meta, text: withAge(meta, style => items.map(row => rowText(row, style)).join('\n')) },
     exit: EXIT.ok
+  }
+}
+
+async function showConsumers (reader: Reader): Promise<LiteResult> {
+  const { items: roles, meta } = await reader.read('role-list')
+  const consuming = roles.filter(({ consumes }) => consumes !== undefined)
+  const rows = await Promise.all(consuming.map(async role => consumerRows(role, await holdersOf(reader, role))))
+  const items = rows.flat()
+  const text = withAge(meta, style => consumersTable(items, style))
+  return { shown: { kind: 'ConsumerList', items, meta, text }, exit: EXIT.ok }
+}
+
+/** A role without a reachable holder must not hide the other roles. */
+async function holdersOf (reader: Reader, { name }: Role): Promise<readonly RoleNode[]> {
+  try {
+    return (await reader.read('role-nodes', { params: { name } })).items
+  } catch (error) {
+    if (error instanceof HivemindError) return []
+    throw error
   }
 }
 

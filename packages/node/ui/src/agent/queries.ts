@@ -84,8 +84,10 @@ export const member = (name: string) =>
 export const roleOn = (role: string, node: string) =>
   ofAgent('role-nodes', { params: { name: role }, query: { on: node } }, ['roles'], ({ items }) => items[0] ?? null)
 
-export const roleNodes = (role: string) =>
-  ofAgent('role-nodes', { params: { name: role } }, ['roles', 'problems'], ({ items }) => items)
+export const roleNodes = (role: string, hasConsumers = false) => ofAgent(
+  'role-nodes', { params: { name: role } }, ['roles', 'problems'], ({ items }) => items,
+  hasConsumers ? MEASURED_MS : SETTLED_MS
+)
 
 export function why (object: string) {
   const { timeZone: zone } = new Intl.DateTimeFormat().resolvedOptions()

@@ -18,7 +18,7 @@ const STATES: Readonly<Record<Exclude<Tone, 'idle'>, readonly string[]>> = {
   ],
   bad: [
     'unreachable', 'failed', 'failing', 'lost', 'unhealthy', 'invalid', 'expired', 'critical', 'different', 'refused',
-    'down'
+    'down', 'stalled', 'unconfirmed', 'compacted'
   ]
 }
 const TONES = new Map(Object.entries(STATES).flatMap(([tone, states]) => states.map(state => [state, tone as Tone])))

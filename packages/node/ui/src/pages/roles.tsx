@@ -1,5 +1,5 @@
 /** The enabled roles: where each one runs, how it does there, and its settings. */
-import type { Role, RoleNode } from '@hivemind/api'
+import type { Role, RoleConsumer, RoleNode } from '@hivemind/api'
 import type { JSX } from 'preact'
 import { useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
@@ -51,6 +51,19 @@ const NODE_COLUMNS: ReadonlyArray<Column<RoleNode>> = [
   { title: 'Report', value: ({ here, problem = '' }) => here?.problem || here?.report || problem, weight: 5 }
 ]
 
+type ConsumerRow = RoleConsumer & Pick<RoleNode, 'node'>
+
+const consumersOn = ({ node, here }: RoleNode): readonly ConsumerRow[] =>
+  here?.consumers?.map(consumer => ({ ...consumer, node })) ?? []
+
+const CONSUMER_COLUMNS: ReadonlyArray<Column<ConsumerRow>> = [
+  { title: 'Consumer', value: row => `${row.name} on ${row.node}` },
+  { title: 'State', value: row => row.state, cell: row => <State state={row.state} /> },
+  { title: 'Position', value: row => row.position, weight: 3, isMinor: true },
+  { title: 'Lag', value: row => row.lag, weight: 1, isNumber: true },
+  { title: 'Problem', value: ({ entry, error }) => entry === null ? error : `entry ${entry}: ${error}`, weight: 4 }
+]
+
 export const RolesPage = (): JSX.Element =>
   <Page title='Roles' about='The programs that the agents run for the cluster. Each feature is one.'>
     <div class='card'>
@@ -80,12 +93,18 @@ export function RolePage ({ name }: { readonly name: string }): JSX.Element {
 function RoleDetails ({ role }: { readonly role: Role }): JSX.Element {
   const { name, version, update, unmet, config, changedAt } = role
   const settings = Object.entries(config).map(([key, value]) => `${key}=${JSON.stringify(value)}`)
+  const nodes = useQuery(queries.roleNodes(name, role.consumes !== undefined))
   return <>
     <Card title='Nodes'>
-      <Loaded result={useQuery(queries.roleNodes(name))}>
+      <Loaded result={nodes}>
         {rows => <Table noun='node' columns={NODE_COLUMNS} rows={rows} />}
       </Loaded>
     </Card>
+    {role.consumes !== undefined && <Card title='Consumers'>
+      <Loaded result={nodes}>
+        {rows => <Table noun='consumer' columns={CONSUMER_COLUMNS} rows={rows.flatMap(consumersOn)} />}
+      </Loaded>
+    </Card>}
     <Card title='Role'>
       <Facts facts={{
         'Version': version,

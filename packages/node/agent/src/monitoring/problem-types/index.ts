@@ -3,13 +3,14 @@ import { SHARED_TYPES } from '@hivemind/api/health'
 import { type ProblemFactory, problemFactory } from '@hivemind/base'
 import type { Finding } from '../finding.ts'
 import { CLUSTER_TYPES } from './cluster.ts'
+import { CONSUMER_TYPES } from './consumers.ts'
 import { HOST_TYPES } from './host.ts'
 import { NODE_TYPES } from './node.ts'
 import { ROLE_TYPES } from './roles.ts'
 import { TASK_TYPES } from './tasks.ts'
 
 export const problemTypes = {
-  ...SHARED_TYPES, ...CLUSTER_TYPES, ...HOST_TYPES, ...NODE_TYPES, ...ROLE_TYPES, ...TASK_TYPES
+  ...SHARED_TYPES, ...CLUSTER_TYPES, ...HOST_TYPES, ...NODE_TYPES, ...ROLE_TYPES, ...CONSUMER_TYPES, ...TASK_TYPES
 }
 
 const problem = problemFactory(problemTypes)

@@ -45,6 +45,22 @@ const roleBody = z.strictObject({
 
 export const byRole = z.strictObject({ name: roleName })
 
+const roleConsumer = z
+  .object({
+    name: z.string(),
+    state: z.enum(['starting', 'running', 'failing', 'stalled', 'unconfirmed', 'invalid', 'compacted', 'lost']),
+    position: z
+      .string()
+      .nullable()
+      .meta({ description: 'Of the last event that it has applied; null before the first.' }),
+    index: count.nullable().meta({ description: 'The last entry that it has applied or passed; null while unknown.' }),
+    lag: count.nullable().meta({ description: 'Entries of any type that its node has after `index`.' }),
+    entry: count.nullable().meta({ description: 'The index of the entry that holds it up, if that is known.' }),
+    error: z.string().meta({ description: 'What holds it up; empty if nothing does.' })
+  })
+  .meta({ id: 'RoleConsumer' })
+export type RoleConsumer = z.output<typeof roleConsumer>
+
 export const roleHere = z.object({
   state: z.enum(['starting', 'working', 'ready', 'failing', 'waiting', 'suspended', 'stopping', 'refused']),
   pid: z.int().nullable(),
@@ -66,6 +82,7 @@ export const roleHere = z.object({
   revision: count.optional().meta({ description: 'The revision of the role that its process runs.' }),
   missingPackages: strings.default([]).meta({ description: 'System packages that it needs and the node lacks.' }),
   missingSecrets: strings.default([]).meta({ description: 'Secrets that it asked for and did not get.' }),
+  consumers: z.array(roleConsumer).optional().meta({ description: 'Absent for a role without consumers.' }),
   words: strings.meta({ description: 'The latest lines of output.' })
 }).meta({ id: 'RoleHere' })
 export type RoleHere = z.output<typeof roleHere>
@@ -107,6 +124,10 @@ const role = z.object({
     needs: z.literal('admin').optional().meta({ description: 'Absent if operators may run it.' })
   }))
     .meta({ description: 'Actions for tasks.' }),
+  consumes: z.array(z.object({
+    name: z.string(), events: strings, from: z.enum(['now', 'oldest']),
+    resumes: z.boolean().meta({ description: 'Whether the role keeps the position in a store of its own.' })
+  })).optional().meta({ description: 'Its consumers of events; absent for none.' }),
   templates: z.array(z.object({
     name: z.string(), about: z.string(), multiplicity: count, opens: strings, managed: z.boolean()
   })).meta({ description: 'Templates for processes.' }),

@@ -139,8 +139,12 @@ const byNode = (one: { readonly node: string }, other: { readonly node: string }
 
 const timeLimit = ({ deadlineMs }: AnyCall): number => Math.min(deadlineMs, NODE_MS)
 
-export const hereOf = ({ words, missingPackages = [], missingSecrets = [], ...status }: LocalRoleStatus): RoleHere =>
-  ({ ...status, words: [...words], missingPackages: [...missingPackages], missingSecrets: [...missingSecrets] })
+export const hereOf = (
+  { words, missingPackages = [], missingSecrets = [], consumers, ...status }: LocalRoleStatus
+): RoleHere => ({
+  ...status, words: [...words], missingPackages: [...missingPackages], missingSecrets: [...missingSecrets],
+  ...consumers && { consumers: consumers.map(({ skipTo: _skipTo, move: _move, ...shown }) => shown) }
+})
 
 /** Agents of 0.1.1 send no programs. */
 type NodeStatus = LocalRoleStatus & Pick<RoleNode, 'programs'>

@@ -199,7 +199,7 @@ function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role, cutOff: readonly N
   const control = node.control()
   const {
     id: name, members, update, previous, changedAt, grantedIndex: _granted, watches: _watches, publishes: _publishes,
-    feedKiB: _sizes, observes = [], proposes: _proposes, protects: _protects, consumes: _consumes, processes = [],
+    feedKiB: _sizes, observes = [], proposes: _proposes, protects: _protects, consumes, processes = [],
     kinds = [], ...rest
   } = role
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
@@ -218,6 +218,7 @@ function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role, cutOff: readonly N
     performs: [...rest.performs],
     requires: [...rest.requires],
     observes: [...observes],
+    ...consumes && { consumes: consumes.map(consumer => ({ ...consumer, events: [...consumer.events] })) },
     actions: (role.actions ?? []).map(action => ({ ...action })),
     templates: processes.map(({ name: template, about, multiplicity, opens, managed }) =>
       ({ name: template, about, multiplicity, opens: [...opens], managed })),

@@ -7,7 +7,7 @@ import { defineCommand, usageError } from '@hivemind/command'
 import { checksText } from '@hivemind/command/health'
 import { announce, confirm, parseJsonObject, selectorOption, splitWords } from '@hivemind/command/input'
 import {
-  checkOption, dryRunOf, formatDuration, reasonOf, reasonOption, renderTable, resultOf, showOrWatch,
+  checkOption, dryRunOf, formatDuration, type Result, reasonOf, reasonOption, renderTable, resultOf, showOrWatch,
   showWritten, yesOption
 } from '@hivemind/command/output'
 import { awaitReady, codeNote, followUpdate, onOption, showAnswer } from '@hivemind/command/roles'
@@ -17,6 +17,7 @@ import { isChosen, mayRunOn, type Node } from '../../../roles/departures.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
 import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption, isSameOrigin } from '../../../roles/source.ts'
+import { consumerRows, consumersTable } from '../../../terminal/consumers-text.ts'
 import { DECLARE, describeCode, holderOf, problemCheck, roleChecks, undeclaredText } from './checks.ts'
 import { initialSettings, setOption, settingsOf, writeSettings } from './settings.ts'
 import { findingsTable, nodesText, rolesTable, roleText } from './text.ts'
@@ -43,7 +44,7 @@ export const roleList = defineCommand({
 
 export const roleShow = defineCommand({
   name: 'role show',
-  about: 'Show a role, its holders, and its processes on all nodes.',
+  about: 'Show a role, its holders, and its processes and consumers on all nodes.',
   details: 'Errors of its code have the file and line. With --on, it shows more about the process on that node.',
   examples: ['hivemind role show pages', 'hivemind role show pages --on b', 'hivemind role show pages -w'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
@@ -54,19 +55,32 @@ export const roleShow = defineCommand({
     return await showOrWatch(context, async () => {
       const reply = await client.call('role-show', { params: { name } })
       if (on !== undefined) {
-        const { items: [there] } = await client.call('role-nodes', { params: { name }, query: { on } })
-        const item = { ...reply.item, here: there?.here ?? null }
-        return resultOf({ ...reply, item }, style => roleText(style, item, on))
+        const { items } = await client.call('role-nodes', { params: { name }, query: { on } })
+        const item = { ...reply.item, here: items[0]?.here ?? null }
+        return withConsumers(resultOf({ ...reply, item }, style => roleText(style, item, on)), item, items)
       }
-      const others = context.output.form === 'table' ? await nodesOf(client, reply.item) : []
-      return resultOf(reply, style => [roleText(style, reply.item), ...nodesText(style, others)].join('\n'))
+      const { item: role } = reply
+      const isOnlyHere = role.holding.length === 1 && role.here !== null
+      const showsNodes = context.output.form === 'table' && !isOnlyHere
+      const nodes = showsNodes || role.consumes !== undefined ? await nodesOf(client, role) : []
+      const shown = resultOf(reply, style =>
+        [roleText(style, role), ...nodesText(style, showsNodes ? nodes : [])].join('\n'))
+      return withConsumers(shown, role, nodes)
     })
   }
 })
 
-/** Its processes on other nodes. An agent of an earlier release does not know them. */
-async function nodesOf (client: Client, { name, holding, here }: Role): Promise<readonly RoleNode[]> {
-  if (holding.length === 0 || (holding.length === 1 && here !== null)) return []
+function withConsumers (shown: Result, role: Role, nodes: readonly RoleNode[]): Result {
+  const consumers = consumerRows(role, nodes)
+  if (consumers.length === 0) return shown
+  return {
+    ...shown, item: { ...role, consumers }, text: style => `${shown.text(style)}\n\n${consumersTable(consumers, style)}`
+  }
+}
+
+/** Its processes on all holders. An agent of an earlier release does not know them. */
+async function nodesOf (client: Client, { name, holding }: Role): Promise<readonly RoleNode[]> {
+  if (holding.length === 0) return []
   try {
     return (await client.call('role-nodes', { params: { name } })).items
   } catch (error) {

@@ -60,6 +60,8 @@ export function roleText (style: Style, role: Role, on?: string): string {
       `${name}: ` +
         `${printable(own.join(', ')) || 'any fields'}${alike ? '' : '; the schema differs, see hivemind kind show'}`
     ]),
+    ...(role.consumes ?? []).map(({ name, events }, at): readonly [string, string] =>
+      [at === 0 ? 'consumes' : '', printable(`${name}: ${events.join(', ')}`)]),
     ['degraded', role.degraded === 'stop' ? 'stops without a quorum' : 'continues without a quorum'],
     ['settings', printable(JSON.stringify(config))],
     ['revision', `${role.revision}, ${ageText(style, role.changedAt)}, index ${role.changedIndex}`],

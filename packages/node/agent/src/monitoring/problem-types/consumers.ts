@@ -1,0 +1,98 @@
+/** The types of problems that agents find with the consumers of their roles. Pure. */
+import { defineProblem, hivemind, type Step, step } from '@hivemind/base'
+
+export interface ConsumerFault {
+  readonly role: string
+  readonly consumer: string
+  readonly node: string
+  /** The entry that holds it up, if that is known. */
+  readonly entry: number | null
+  /** Whether `role seek --to next` has something to skip. */
+  readonly canSkip: boolean
+  readonly why: string
+}
+
+type Stop = ConsumerFault & { readonly reason: 'invalid' | 'compacted' | 'lost' }
+
+const subject = ({ role, consumer }: ConsumerFault): string => `consumer ${consumer} of role ${role}`
+
+const faultText = (fault: ConsumerFault, verb: string): string =>
+  `${subject(fault)} ${verb}${fault.entry === null ? '' : ` at entry ${fault.entry}`}` +
+  (fault.why === '' ? '' : `: ${fault.why}`)
+
+/** It names the node, because the other holders of a role for every node may be at other entries. */
+const seekStep = (text: string, { role, consumer, node }: ConsumerFault, target: 'next' | 'oldest'): Step =>
+  step(text, hivemind`role seek ${role} ${consumer} --to ${target} --node ${node}`)
+
+const eventSteps = ({ entry }: ConsumerFault): readonly Step[] =>
+  entry === null ? [] : [step('Look at the event (', hivemind`log show ${entry}`, ').')]
+
+function failureSteps (fault: ConsumerFault & { readonly hangs: boolean }): readonly Step[] {
+  const { role, node, hangs, canSkip } = fault
+  const logs = hivemind`role logs ${role} --on ${node}`
+  const repair = hangs
+    ? [step('Find what it waits for (', logs, ').'), step('Then: ', hivemind`role restart ${role} --on ${node}`, '.')]
+    : [step('Repair the cause (', logs, '), and it continues by itself.')]
+  return canSkip ? [...repair, seekStep('Only if this event must never be applied, skip it: ', fault, 'next')] : repair
+}
+
+function stopSteps (stop: Stop): readonly Step[] {
+  switch (stop.reason) {
+    case 'invalid': return [
+      ...eventSteps(stop),
+      step('If it is right, correct the schema (', hivemind`role update ${stop.role} SOURCE`, ').'),
+      seekStep('Otherwise skip it: ', stop, 'next')
+    ]
+    case 'compacted': return [
+      step('The missing events cannot be delivered, so bring its data up to date in another way.'),
+      seekStep('Then continue after the gap: ', stop, 'oldest')
+    ]
+    case 'lost': return [
+      step('Its store has work for events that this log does not have. Check that it is the right store.'),
+      stop.canSkip
+        ? seekStep('To keep that work, and continue with the events since the restore: ', stop, 'next')
+        : seekStep('To keep that work, and add all events of this log: ', stop, 'oldest')
+    ]
+  }
+}
+
+export const CONSUMER_TYPES = {
+  'consumer-failing': defineProblem({
+    about: ['role'], reporter: 'own-node', severity: 'warning',
+    meaning: 'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) fails or hangs, and later events wait.',
+    advice: 'Repair the cause, or skip the event with `role seek`.',
+    cause: (fault: ConsumerFault & { readonly hangs: boolean }) => faultText(fault, fault.hangs ? 'hangs' : 'fails'),
+    remedy: failureSteps
+  }),
+
+  'consumer-stopped': defineProblem({
+    about: ['role'], reporter: 'own-node', severity: 'critical', afterMs: 0,
+    meaning: 'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) cannot go on, because a payload fails its ' +
+      'schema, its next events were compacted, or its position is from a lost history.',
+    advice: 'Correct the schema, or move the consumer with `role seek`.',
+    cause: (stop: Stop) => faultText(stop, 'has stopped'),
+    remedy: stopSteps
+  }),
+
+  'consumer-unconfirmed': defineProblem({
+    about: ['role'], reporter: 'own-node', severity: 'critical', afterMs: 0,
+    meaning: 'A consumer with a store of its own [waits after a restore](../how-to/events.md#after-a-restore).',
+    advice: 'Unless the cluster is a drill, run `role seek --to stored`.',
+    cause: (fault: ConsumerFault) => `${subject(fault)} waits for an admin, because the cluster was restored or recovered`,
+    remedy: ({ role, consumer }) => [
+      step('If the original cluster still uses the same store, as in a drill, let it wait.'),
+      step('Otherwise let it take over the store: ', hivemind`role seek ${role} ${consumer} --to stored`)
+    ]
+  }),
+
+  'consumer-behind': defineProblem({
+    about: ['role'], reporter: 'own-node', severity: 'warning', afterMs: 0,
+    meaning: 'A consumer has not reached the entries that its node had a minute ago.',
+    advice: 'Watch its lag in `role show`. If that grows, make `apply` or its store faster.',
+    cause: (fault: ConsumerFault) => `${subject(fault)} is more than a minute behind the log`,
+    remedy: ({ role }) => [
+      step('See whether its lag shrinks (', hivemind`role show ${role}`, ').'),
+      step('If not, make its code or its store faster, before the log drops the events that it needs')
+    ]
+  })
+}

@@ -1,0 +1,56 @@
+/** Goal: each way in which a consumer can be stuck is a problem with the right commands, and a busy one is none. */
+import t from 'tap'
+import { ConsumerWatch } from '../../src/roles/consumer-findings.ts'
+import type { ConsumerStatus } from '../../src/roles/process/local-status.ts'
+
+const RUNNING: ConsumerStatus = {
+  name: 'orders', state: 'running', position: null, index: 6, lag: 0, entry: null, error: '', skipTo: null,
+  move: { index: 1, after: 1 }
+}
+const AT_7 = { entry: 7, skipTo: 7 }
+const LOGS = 'role logs ledger --on b'
+const seek = (target: string): string => `role seek ledger orders --to ${target} --node b`
+
+t.test('each state has its problem and its commands', async t => {
+  const cases: ReadonlyArray<readonly [Partial<ConsumerStatus>, ...string[]]> = [
+    [{}],
+    [{ state: 'starting', index: null, lag: null }],
+    [{ state: 'failing' }, 'warning consumer-failing', LOGS],
+    [{ state: 'failing', ...AT_7 }, 'warning consumer-failing', LOGS, seek('next')],
+    [{ state: 'stalled' }, 'warning consumer-failing', LOGS, 'role restart ledger --on b'],
+    [
+      { state: 'invalid', ...AT_7 },
+      'critical consumer-stopped',
+      'log show 7',
+      'role update ledger SOURCE',
+      seek('next')
+    ],
+    [{ state: 'compacted' }, 'critical consumer-stopped', seek('oldest')],
+    [{ state: 'lost', skipTo: 5 }, 'critical consumer-stopped', seek('next')],
+    [{ state: 'lost' }, 'critical consumer-stopped', seek('oldest')],
+    [{ state: 'unconfirmed' }, 'critical consumer-unconfirmed', 'role seek ledger orders --to stored']
+  ]
+  for (const [status, ...expected] of cases) {
+    const findings = new ConsumerWatch('ledger', 'b').check([{ ...RUNNING, ...status }], 0)
+    const found = findings.flatMap(({ severity, type, steps = [] }) =>
+      [`${severity} ${type}`, ...steps.flatMap(({ command }) => command?.slice(1).join(' ') ?? [])])
+    t.strictSame(found, expected, JSON.stringify(status))
+  }
+})
+
+/** The log grows by one entry a second. @returns the seconds at which the consumer is reported */
+function reportedAt (indexAt: (second: number) => number | null): readonly number[] {
+  const watch = new ConsumerWatch('ledger', 'b')
+  return [100, 130, 160, 190, 220, 250].filter(second => {
+    const index = indexAt(second)
+    const status = { ...RUNNING, index, lag: index === null ? null : second - index }
+    return watch.check([status], second * 1_000).some(({ type }) => type === 'consumer-behind')
+  })
+}
+
+t.test('a consumer is behind as long as it lacks entries that are a minute old', async t => {
+  t.strictSame(reportedAt(second => second - 50), [], 'it always lags, but by less')
+  t.strictSame(reportedAt(second => second - 70), [160, 190, 220, 250], 'it advances, but too late')
+  t.strictSame(reportedAt(second => second < 200 ? 0 : second), [160, 190], 'it catches up')
+  t.strictSame(reportedAt(second => second === 100 ? 0 : null), [160, 190, 220, 250], 'it no longer tells its position')
+})
