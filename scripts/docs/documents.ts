@@ -17,6 +17,7 @@ import { apiPage } from './api-page.ts'
 import { readProblemTypes } from './code/problem-table.ts'
 import { COMPOSE_PAGE, withDockerDifferences } from './docker-page.ts'
 import { type ErrorTable, errorsPage } from './errors.ts'
+import { EVENTS_PAGE, eventsPage } from './events-page.ts'
 import { metricsPage } from './metrics-page.ts'
 import type { Pages } from './page-checks.ts'
 import { problemsPage } from './problems-page.ts'
@@ -81,6 +82,7 @@ export async function generatedPages (
     ['docs/reference/metrics.md', { type: 'page', text: await metricsPage() }],
     ['docs/reference/api.md', { type: 'page', text: apiPage() }],
     [COMPOSE_PAGE, { type: 'page', text: withDockerDifferences(pages.get(COMPOSE_PAGE) ?? '') }],
+    [EVENTS_PAGE, { type: 'page', text: eventsPage(root, pages.get(EVENTS_PAGE) ?? '') }],
     [PAGE, { type: 'page', text: updatePage(pages.get(PAGE) ?? '', MUTANTS, []) }]
   ])
   for (const [path, text] of printedRedirects([...pages.keys()])) made.set(path, { type: 'page', text })

@@ -59,6 +59,6 @@ function strings (value: unknown): string[] {
 
 function started (paths: readonly string[], packageJson: string): string[] {
   const scripts = [...packageJson.matchAll(/[\w./-]+\.[cm]?[jt]s\b/g)].map(([path]) => path)
-  const programs = paths.filter(path => /^(examples|examples\/providers|bench)\/[^/]+\.ts$/.test(path))
+  const programs = paths.filter(path => /^(examples|examples\/providers|examples\/roles|bench)\/[^/]+\.ts$/.test(path))
   return [...scripts, CONSOLE_ENTRY, ...programs]
 }

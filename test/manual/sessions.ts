@@ -11,7 +11,8 @@ export const SESSIONS = {
       'troubleshooting', 'upgrades', 'configuration', 'nodes',
       'recovery', 'backups', 'databases', 'disk-space'
     ),
-    installed('write-a-role', 'roles', 'tasks')
+    installed('write-a-role', 'roles', 'tasks'),
+    installed('events')
   ],
   applications: [
     ['docs/start/tutorial.md', 'docs/how-to/setup.md', 'docs/how-to/patch-day.md'],

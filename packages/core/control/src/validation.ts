@@ -26,7 +26,7 @@ const WANTED: Shape = {
   parent: either(exactly(''), shape.reference), keys: registry.keys
 }
 
-const SHAPES: { readonly [Type in EntryType]: Shape } = {
+export const SHAPES: { readonly [Type in EntryType]: Shape } = {
   'cluster-created': { cluster: shape.clusterId, name: shape.clusterName, founder: shape.claim },
   'voters-changed': {
     voters: listOf(shape.id, LIMITS.votersMax, 1), learners: listOf(shape.id, LIMITS.membersMax),
