@@ -75,8 +75,8 @@ t.test('a stopped consumer is shown everywhere, and its remedy works', async t =
     await page.goto(/Console: (\S+)/.exec(lab.written())?.[1] ?? '')
     await page.getByRole('link', { name: 'Roles', exact: true }).waitFor()
     await page.evaluate("location.hash = '#/roles/till'")
-    const shown = await page.getByRole('row', { name: `orders on ${node}` }).innerText()
-    t.match(shown, new RegExp(`invalid\\s+${position}\\s+[1-9]`))
+    const shown = await page.getByRole('row', { name: `orders on ${node}` }).textContent()
+    t.match(shown, new RegExp(`invalid${position}[1-9]`))
   })
 
   await type(`${remedy} ${shellLine(onFirst)}`)
