@@ -96,6 +96,11 @@ t.test('a restart says that it deletes what was written to a copied folder', asy
     ['warning: this deletes what front has written to /site, which is a copy from the project and in no volume'])
 })
 
+t.test('a script cannot stop that service without --yes', async t => {
+  t.match(await type('app stop shop'), { code: 6, stderr: /has written to \/site.*use --yes/s })
+  t.match(expectOk(await inside('front', 'read line < /site/upload; echo $line')).stdout, 'photo')
+})
+
 t.test('another project in a folder of the same name is told what it would replace', async t => {
   t.match((await type('plan', '-f', write('4', { parent: 'other' }))).stderr, /^warning: this replaces shop, which/m)
 })

@@ -97,6 +97,7 @@ export const APP = defineKind('hivemind-app', {
   preview: z.object({ seconds: z.int(), expiresAt: z.int().min(0).max(8e15) }).optional()
     .describe('For a preview: how long it lives after an apply, and when it is removed, in milliseconds since 1970.'),
   copyOf: z.string().optional().describe('The ID of the application from which `app restore --as` has made it.'),
+  sourceHosts: z.array(z.string()).optional().describe('For such a copy: some of its hosts that its source has had.'),
   limited: z.boolean().optional().describe('Whether it gets default limits, because a deployer has ordered a release.'),
   scheduledSince: z.record(z.string(), z.int()).optional()
     .describe('By job, since when it has had its schedule, in milliseconds since 1970.'),

@@ -158,7 +158,7 @@ export const exposuresOf = (services: ReadonlyArray<{ name: string, spec: Servic
   ])
 
 /** What is said before an order is written, the heaviest first. A plain `warning` takes nothing away. */
-export const WARNING_KINDS = ['deletes', 'opens', 'unprotects', 'interrupts', 'warning'] as const
+const WARNING_KINDS = ['deletes', 'opens', 'unprotects', 'interrupts', 'warning'] as const
 export type WarningKind = typeof WARNING_KINDS[number]
 
 /** One thing that a check has found out about an order. */
@@ -167,7 +167,13 @@ export interface Consequence {
   /** The field of the plan that lists this text, and whose grammar it follows. */
   readonly field: 'refusals' | 'needsAdmin' | 'losses' | 'announcements' | 'warnings' | 'notes'
   readonly text: string
+  /** Set on a loss if a replica has reported that data, whereas others may concern an empty folder. */
+  readonly isReported?: true
 }
+
+/** The consequences that are warnings, by weight. Those of one kind keep their order. */
+export const heaviestFirst = (consequences: readonly Consequence[]): Consequence[] =>
+  WARNING_KINDS.flatMap(kind => consequences.filter(one => one.kind === kind))
 
 /** The answer to `app-apply`, and to the other orders. */
 export interface Plan {
@@ -191,6 +197,8 @@ export interface Plan {
   readonly announcements?: readonly string[]
   /** The data or protection that the release will not have, although its author may expect it. */
   readonly warnings?: readonly string[]
+  /** The lines of those three lists with their kinds, the heaviest first. Absent if there are none, or before 0.1.6. */
+  readonly consequences?: readonly Consequence[]
   readonly notes: readonly string[]
 }
 

@@ -95,6 +95,8 @@ export interface ProposedRelease {
   readonly record: Release
   readonly revisions: readonly Revision[]
   readonly secrets: ReadonlyMap<string, string>
+  /** For a copy, the hosts that it has got from its source. */
+  readonly sourceHosts: string[]
 }
 
 /** New data for volumes that an application has, or had. */

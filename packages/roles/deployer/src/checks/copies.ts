@@ -7,22 +7,50 @@ import {
   accessIn, admitsStrangers, type Consequence, GUEST_KINDS, matchText, ROUTE, type RouteEntry, routeEntryOf,
   volumeResourceName
 } from '@hivemind/contracts'
-import { listed } from '../lists.ts'
+import { listed, someOf } from '../lists.ts'
 import { withoutRoutes, withRoutesIn } from '../releases/consequences/access.ts'
+import { ownMountsOf } from '../releases/protection.ts'
 import { fileMiBOf } from '../releases/space/demands.ts'
 import { sizeText } from '../releases/space/fit.ts'
+import { hostsFromSource, hostsOf } from '../restores/copies.ts'
 import { backupAdminReasons } from '../restores/volumes.ts'
-import type { NamedSpec } from '../state/applications.ts'
+import { type NamedSpec, servicesOf } from '../state/applications.ts'
 import { ingressesOf } from '../state/names.ts'
 import { isAdminOnly } from '../state/ownership.ts'
 import { isRestricted } from '../state/rights.ts'
 import { listOf } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
 import type { Change, ChangeWith } from './change.ts'
-import { note, refuse, warn } from './check.ts'
+import { announce, note, refuse, warn } from './check.ts'
 
 export function isolation ({ app, origin }: Change): Consequence[] {
   return origin === 'copy' ? note(`${app} has no routes, no backups and no way out until a file is applied to it`) : []
+}
+
+/** A copy has the data of a backup, and lacks what the visitors of its source have written since. */
+export function routesToOldData ({
+  app,
+  application,
+  after,
+  release,
+  inventory
+}: ChangeWith<'release'>): Consequence[] {
+  if (application === undefined || ownMountsOf(after.services).length === 0) return []
+  const served = hostsOf(withoutRoutes(servicesOf(application, application.app.serving), application.app.ceded))
+  const gained = hostsOf(release.takeover.routed).filter(host => !served.includes(host))
+  const text = `serves these hosts from the copy ${app}, which lacks all that its source has stored after the backup`
+  return announce('unprotects', listed(text, hostsFromSource(gained, application, inventory)))
+}
+
+/** A copy that has taken the place of its source has the only data that is up to date. */
+export function liveCopy ({ app, application, restore, inventory, snapshot }: ChangeWith<'restore'>): Consequence[] {
+  if (application === undefined) return []
+  const declared = hostsOf(withoutRoutes(restore.services, application.app.ceded))
+  const routed = routesTo(app, restore.services, snapshot.view).map(({ host }) => host)
+  const hosts = hostsFromSource([...declared, ...routed], application, inventory)
+  if (hosts.length === 0) return []
+  return refuse(`${app} serves ${someOf(hosts)}, which ${restore.request.name} had, so --replace would overwrite ` +
+    'live data. To make another copy, give --as a new name and leave out --replace')
 }
 
 export function sourceWithOtherRights ({ app, restore, snapshot }: ChangeWith<'restore'>): Consequence[] {

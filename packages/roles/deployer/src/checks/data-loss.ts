@@ -1,21 +1,20 @@
 /** Checks whether a change deletes data, ends its protection, or lets a service run on the wrong data. Pure. */
 
-import { type Consequence, GUEST_KINDS, isOpenRun } from '@hivemind/contracts'
+import { type Consequence, GUEST_KINDS, isAtOrBelow, isOpenRun, replacedIn } from '@hivemind/contracts'
 import { snapshotsProblem } from '../compat.ts'
 import { listed, someOf } from '../lists.ts'
 import { hiddenVolumeRefusals } from '../releases/checks.ts'
-import { lostFiles } from '../releases/consequences/lost-files.ts'
 import { projectChanges } from '../releases/consequences/other-project.ts'
-import { imageVolumeRefusals, sharedDatabaseRefusals } from '../releases/image-volumes.ts'
+import { imageVolumeRefusals, sharedDatabaseRefusals, unmountedPaths } from '../releases/image-volumes.ts'
 import { dataFindings } from '../releases/lost-data.ts'
 import { endedBackupWarnings, ownMountsOf } from '../releases/protection.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import { allowsSnapshot } from '../rollout/services/snapshot-need.ts'
-import { type NamedSpec, ownValue, scaleMaxOf } from '../state/applications.ts'
+import { type NamedSpec, ownValue, type ServiceVersion, scaleMaxOf, servicesOf } from '../state/applications.ts'
 import { currentRelease, presentServices } from '../state/history.ts'
 import { volumeName, volumeResource } from '../state/names.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
-import { copiesInTheWay, describeCopy, incompleteCopies } from '../state/stops.ts'
+import { copiesInTheWay, describeCopy, incompleteCopies, isStopped } from '../state/stops.ts'
 import {
   asRunning, type Change, type ChangeWith, growingServices, isOnlyShadow, runningCounts, type Service,
   withCountInSpec
@@ -74,6 +73,37 @@ function startingServices (change: Change): readonly Service[] {
   return asRunning(after).filter(({ name, replicas }) => replicas > 0 && touched.has(name))
 }
 
+/**
+ * `apply --no-start` is for filling volumes, and a service on a forgotten one looks healthy. This only warns, because
+ * a cache, or a database that waits for its dump, is meant to begin empty.
+ */
+export function unfilledVolumes (change: Change): Consequence[] {
+  const { app, application, before, snapshot } = change
+  if (!before.awaitsFirstStart) return []
+  const early = before.services.filter(({ name }) => application?.app.startedEarly?.includes(name))
+  const filled = new Set([...writtenVolumesOf(early), ...copiedVolumes(change)])
+  const unfilled = ownMountsOf(growingServices(change)).filter(({ name }) => {
+    const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, { name }))
+    const isRestored = row !== undefined && replacedIn(row) !== undefined
+    return !filled.has(name) && !isRestored
+  })
+  const names = [...new Set(unfilled.map(({ name }) => name))]
+  return warn('unprotects', listed('app cp has not filled these volumes, so they are empty if they are new', names))
+}
+
+/** A copy fills the innermost volume at its path. The incomplete ones count too, since they have their own check. */
+function copiedVolumes ({ app, before, snapshot }: Change): string[] {
+  const runs = snapshot.runsOf(app)
+  const copies = [...runs.filter(({ state }) => state === 'succeeded'), ...incompleteCopies(runs)]
+  return copies.flatMap(({ service, copy }) => {
+    if (copy === undefined || copy.volumes.length === 0) return []
+    const mounts = before.services.find(({ name }) => name === service)?.spec.volumes ?? []
+    const [innermost] = mounts.filter(({ path }) => isAtOrBelow(copy.path, path))
+      .sort((one, other) => other.path.length - one.path.length)
+    return innermost?.name ?? []
+  })
+}
+
 /** Two databases on one volume destroy it. Only a file may say that replicas can share one. */
 export function severalWriters (change: Change): Consequence[] {
   const { application, release, inventory } = change
@@ -99,10 +129,29 @@ export function volumesOfRemovedApplication ({ app, origin, snapshot }: Change):
   return [...announceLoss(listed(`the volumes of the preview ${app}`, deleted)), ...announce('unprotects', forgotten)]
 }
 
+/** What replicas have written outside their volumes ends with them. */
 export function filesOutsideVolumes (change: Change): Consequence[] {
-  if (isOnlyShadow(change)) return []
-  const { application, actions, inventory, snapshot } = change
-  return announceLoss(lostFiles(actions.filter(({ action }) => action !== 'keep'), application, inventory, snapshot))
+  const { app, inventory, snapshot } = change
+  const live = Map.groupBy(snapshot.replicasOf(app).filter(one => one.isLive), one => one.service)
+  return servicesLosingReplicas(change).flatMap(({ name, spec }) => {
+    const written = new Set(live.get(name)?.flatMap(({ writtenCopies = [] }) => writtenCopies))
+    const possible = unmountedPaths(spec, inventory)
+      .map(path => `what ${name} has written to ${path}, which is in no volume`)
+    const reported = spec.files.filter((_, index) => written.has(index))
+      .map(({ path }) => `what ${name} has written to ${path}, which is a copy from the project and in no volume`)
+    return [...announceLoss(possible), ...announceLoss(reported).map(loss => ({ ...loss, isReported: true } as const))]
+  })
+}
+
+function servicesLosingReplicas (change: Change): ServiceVersion[] {
+  const { application, actions } = change
+  if (application === undefined || isOnlyShadow(change)) return []
+  const touched = new Map(actions.filter(({ action }) => action !== 'keep').map(one => [one.service, one]))
+  return servicesOf(application, application.app.serving).filter(({ name, replicas }) => {
+    const next = touched.get(name)
+    if (next === undefined || replicas === 0 || isStopped(application.app, name)) return false
+    return next.action === 'change' || next.replicas < replicas
+  })
 }
 
 export function endedBackups ({ before, after }: Change): Consequence[] {

@@ -57,6 +57,7 @@ export const CHECKS: readonly Check[] = [
   { run: dataLoss.lostVolumes, shownTo: 'may-change', except: ['copy'] },
   { run: dataLoss.startBeforeSnapshot, shownTo: 'anybody' },
   { run: dataLoss.incompleteFileCopies, shownTo: 'anybody' },
+  { run: dataLoss.unfilledVolumes, shownTo: 'anybody' },
   { run: dataLoss.severalWriters, shownTo: 'anybody' },
   { run: dataLoss.volumesOfRemovedApplication, shownTo: 'anybody' },
   { run: dataLoss.filesOutsideVolumes, shownTo: 'anybody' },
@@ -66,6 +67,8 @@ export const CHECKS: readonly Check[] = [
   { run: ofRelease(dataLoss.emptyReplacements), shownTo: 'anybody' },
   { run: ofNewRelease(dataLoss.otherProject), shownTo: 'anybody' },
   { run: ofNewRelease(dataLoss.routesWithoutData), shownTo: 'anybody' },
+  { run: ofNewRelease(copies.routesToOldData), shownTo: 'anybody' },
+  { run: ofRefresh(copies.liveCopy), shownTo: 'anybody' },
   { run: ofRestore(restores.intactVolumes), shownTo: 'anybody' },
   { run: ofRestore(restores.incompleteSet), shownTo: 'anybody' },
   { run: ofRestore(restores.healthyVolumes), shownTo: 'anybody' },
@@ -82,15 +85,16 @@ export const CHECKS: readonly Check[] = [
   { run: network.sharedNetworks, shownTo: 'anybody' },
   { run: ofRelease(network.impossibleTakeover), shownTo: 'anybody' },
   { run: network.takenHostsAndNames, shownTo: 'anybody' },
-  { run: network.missingTunnels, shownTo: 'anybody', except: ['start'] },
+  // The way back to a release that has served stays open while a tunnel is down.
+  { run: network.missingTunnels, shownTo: 'anybody', except: ['rollback'] },
   { run: ofNewRelease(network.lockedOutTokens), shownTo: 'anybody' },
   { run: ofNewRelease(network.newNetworks), shownTo: 'anybody' },
 
   // Is there room?
   { run: space.replicaLimits, shownTo: 'anybody' },
   { run: space.quotaOfToken, shownTo: 'anybody' },
-  // These orders repeat a release that has fitted before, and are the way out of trouble on a full node.
-  { run: space.freeDisk, shownTo: 'may-change', except: ['rollback', 'restart', 'env', 'copy', 'start'] },
+  // These orders repeat a release that has fitted before, and are needed to repair or rescue a full node.
+  { run: space.freeDisk, shownTo: 'may-change', except: ['rollback', 'restart', 'env', 'copy'] },
   { run: ofNewRelease(space.releaseLimits), shownTo: 'anybody' },
   { run: ofVariables(space.variableLimits), shownTo: 'may-change' },
 
@@ -112,6 +116,8 @@ export const CHECKS: readonly Check[] = [
   { run: interruptions.stoppedDependencies, shownTo: 'anybody' },
   { run: interruptions.endedJobs, shownTo: 'anybody' },
   { run: ofNewRelease(interruptions.removedServices), shownTo: 'anybody' },
+  { run: ofRelease(interruptions.abandonedHosts), shownTo: 'anybody' },
+  { run: ofNewRelease(interruptions.endedEarlyStarts), shownTo: 'anybody' },
 
   // What else is worth knowing? Advice about a file is of no use for a copy, which has none.
   { run: ofRelease(notes.aboutTerms), shownTo: 'anybody', except: ['copy'] },

@@ -38,7 +38,7 @@ export function healthyVolumes ({
   now
 }: ChangeWith<'restore'>): Consequence[] {
   const { volumes: named = [] } = request
-  if (named.length > 0) return []
+  if (named.length > 0 || request.replace) return []
   const restored = selection.volumes.filter(({ backup }) => backup !== undefined).map(({ shown }) => shown.name)
   const { healthy, lost } = Object.groupBy(restored, name =>
     volumes.sourcesOf([name], now)[0]?.disk.state === 'intact' ? 'healthy' : 'lost')
@@ -47,10 +47,13 @@ export function healthyVolumes ({
     `this also rolls back volumes that are not lost: ${someOf(healthy)}. To keep them, add --volume ${lost.join()}`)
 }
 
-export function newerData ({ restore: { request, selection, volumes }, now }: ChangeWith<'restore'>): Consequence[] {
-  if (request.undo) return []
+/** `--undo` and `--replace` name the data that they want, whatever else there is. */
+export function newerData ({ application, restore, now }: ChangeWith<'restore'>): Consequence[] {
+  const { request, selection, volumes } = restore
+  if (request.undo || request.replace) return []
+  const isInUse = application !== undefined
   return warn('warning', selection.volumes.flatMap(({ shown, backup }) =>
-    volumes.sourcesOf([shown.name], now).flatMap(sources => newerDataWarnings(sources, backup?.at))))
+    volumes.sourcesOf([shown.name], now).flatMap(sources => newerDataWarnings(sources, backup?.at, isInUse))))
 }
 
 export function mixedBackups ({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {

@@ -23,8 +23,9 @@ export function reservedName ({ app, application, origin, snapshot, caller }: Ch
 }
 
 export function adminOnlyVolumes (change: Change): Consequence[] {
-  const { app, after, release, snapshot } = change
-  if (release === undefined && !introducesRelease(change)) return []
+  const { app, origin, after, snapshot } = change
+  // Even an unchanged file can move a canary, or extend a preview.
+  if (origin !== 'apply' && !introducesRelease(change)) return []
   return requireAdmin(closedVolumeReasons(app, after.services, snapshot))
 }
 

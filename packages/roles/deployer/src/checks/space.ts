@@ -8,12 +8,12 @@ import { exposureRefusals, fitsDefinition, scaleRefusals, sizeRefusals } from '.
 import { releaseQuotaRefusals, runRefusals, scopedScaleRefusals } from '../releases/scope/admission.ts'
 import { quotaRefusals, withDefaultLimits } from '../releases/scope/quota.ts'
 import { APPLICATIONS_MAX, budgetRefusals, networkShareRefusals } from '../releases/scope/shares.ts'
-import { diskRefusals, scaleDiskRefusals } from '../releases/space/fit.ts'
+import { type DefinedVolume, diskRefusals, newVolumeRefusals, scaleDiskRefusals } from '../releases/space/fit.ts'
 import type { ServiceVersion } from '../state/applications.ts'
 import { volumeName } from '../state/names.ts'
 import { namesIn, setsIn } from '../state/variable-sets.ts'
 import {
-  asRunning, type Change, type ChangeWith, growingServices, type ProposedRestore, runningCounts, writesRelease
+  type Change, type ChangeWith, growingServices, type ProposedRestore, runningCounts, type Service, writesRelease
 } from './change.ts'
 import { refuse } from './check.ts'
 
@@ -54,10 +54,22 @@ function withSizesOfSource ({ request, services, selection }: ProposedRestore): 
 }
 
 export function freeDisk (change: Change): Consequence[] {
-  const { application, before, after, release, snapshot, caller } = change
+  const { application, after, release, restore, snapshot, caller } = change
   if (release !== undefined) return refuse(diskRefusals(release.request, release.draft, caller.scope, snapshot))
+  if (restore !== undefined) return refuse(newVolumeRefusals(newVolumesOf(restore), snapshot))
   if (application === undefined || growingServices(change).length === 0) return []
-  return refuse(scaleDiskRefusals(application, asRunning(before), runningCounts(after), snapshot))
+  return refuse(scaleDiskRefusals(application, servicesWithDisks(change), runningCounts(after), snapshot))
+}
+
+/** A kept disk that returns has its space already. */
+const newVolumesOf = ({ selection }: ProposedRestore): DefinedVolume[] => selection.volumes
+  .filter(({ shown }) => shown.from !== 'kept disk')
+  .map(({ shown, draft }) => ({ name: shown.name, definition: draft.definition }))
+
+/** A stopped service has only the disks of the replicas that have not been removed yet. */
+function servicesWithDisks ({ app, before, snapshot }: Change): Service[] {
+  const left = Map.groupBy(snapshot.replicasOf(app).filter(one => !one.isRun), one => one.service)
+  return before.services.map(one => one.isStopped ? { ...one, replicas: left.get(one.name)?.length ?? 0 } : one)
 }
 
 export function releaseLimits (change: ChangeWith<'release'>): Consequence[] {

@@ -1,6 +1,6 @@
 /** Derives the `Plan`, which an order answers, from its change and from what the checks have found. Pure. */
 
-import { type Consequence, type Exposure, type Plan, ROUTE } from '@hivemind/contracts'
+import { type Consequence, type Exposure, heaviestFirst, type Plan, ROUTE } from '@hivemind/contracts'
 import type { Change } from '../checks/change.ts'
 import { type Judgement, textsIn } from '../checks/check.ts'
 import { forecastAccess, presentExposures, withoutRoutes, withRoutesIn } from '../releases/consequences/access.ts'
@@ -15,6 +15,7 @@ export function planOf (change: Change, { consequences, mayChange, isRefused }: 
   const optionalLists = (['losses', 'announcements', 'warnings'] as const)
     .map(field => [field, linesIn(field)] as const)
     .filter(([, lines]) => lines.length > 0)
+  const weighed = heaviestFirst(consequences).slice(0, LINES_MAX)
   const diskMiB = mayChange ? diskMiBOf(change) : 0
   return {
     app: change.app,
@@ -27,6 +28,7 @@ export function planOf (change: Change, { consequences, mayChange, isRefused }: 
     refusals: linesIn('refusals'),
     notes: textsIn('notes', consequences),
     ...Object.fromEntries(optionalLists),
+    ...weighed.length > 0 && { consequences: weighed },
     ...diskMiB > 0 && { diskMiB }
   }
 }

@@ -8,16 +8,21 @@ import type { Change, ChangeWith, ProposedRelease } from '../checks/change.ts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
 import { fittedRelease, nextNumber } from '../releases/checks.ts'
 import { withStops } from '../releases/consequences/stopped-services.ts'
+import type { Draft } from '../releases/draft.ts'
+import { hostsFromSource, hostsOf } from '../restores/copies.ts'
 import type { Application } from '../state/applications.ts'
 import { scopeTags } from '../state/disk-groups.ts'
 import { pastAfter } from '../state/history.ts'
+import type { Inventory } from '../state/inventory.ts'
 import { changeApp, type OrderContext, withNextVersion } from './order.ts'
 import { SecretNames } from './private-parts.ts'
 
 /** The log has the whole reason. */
 const MESSAGE_MAX = 200
+/** The definition of an application has little room, and one host is enough to protect a copy. */
+const SOURCE_HOSTS_MAX = 4
 
-type Records = Pick<ProposedRelease, 'record' | 'revisions' | 'secrets'>
+type Records = Pick<ProposedRelease, 'record' | 'revisions' | 'secrets' | 'sourceHosts'>
 type Drafted = Omit<ProposedRelease, keyof Records>
 
 export function recordsOf (drafted: Drafted, { app, application, inventory, caller }: Change): Records {
@@ -27,7 +32,14 @@ export function recordsOf (drafted: Drafted, { app, application, inventory, call
   const revisions = draft.services
     .filter(({ keeps }) => keeps === undefined)
     .map(one => ({ app, service: one.name, number, spec: one.spec, images: one.images, ...names.of(one.private) }))
-  return { record: releaseRecord(drafted, number, caller), revisions, secrets: names.added }
+  const sourceHosts = application === undefined ? [] : sourceHostsOf(application, draft, inventory)
+  return { record: releaseRecord(drafted, number, caller), revisions, secrets: names.added, sourceHosts }
+}
+
+/** The earlier revisions count too, because a rollback brings their hosts back. */
+function sourceHostsOf (copy: Application, draft: Draft, inventory: Inventory): string[] {
+  const hosts = hostsOf([...draft.services, ...copy.revisions.values()])
+  return hostsFromSource(hosts, copy, inventory).slice(0, SOURCE_HOSTS_MAX)
 }
 
 function releaseRecord ({ request, draft, variables, takeover }: Drafted, number: number, caller: Caller): Release {
@@ -46,10 +58,11 @@ function releaseRecord ({ request, draft, variables, takeover }: Drafted, number
 }
 
 /** What an application keeps beyond the release that has brought it. */
-function marksOf ({ request: { preview, copyOf }, completion }: ProposedRelease): Partial<App> {
+function marksOf ({ request: { preview, copyOf }, completion, sourceHosts }: ProposedRelease): Partial<App> {
   const marks: Partial<App> = {}
   if (preview !== undefined) marks.preview = preview
   if (copyOf !== undefined) marks.copyOf = copyOf
+  if (sourceHosts.length > 0) marks.sourceHosts = sourceHosts
   if (completion.isLimited) marks.limited = true
   return marks
 }
@@ -64,9 +77,11 @@ export function appWith (release: ProposedRelease, before: App | undefined): App
 }
 
 function succeededBy ({ request: { canaryPercent, shadow }, record, draft }: ProposedRelease, before: App): App {
-  const { canaryPercent: _ended, shadow: _over, ...kept } = before
+  const { canaryPercent: _ended, shadow: _over, startedEarly, ...kept } = before
   const app: App = { ...kept, version: before.version + 1, wanted: record.number, past: pastAfter(before) }
   if (canaryPercent !== undefined && before.serving > 0) app.canaryPercent = canaryPercent
+  // A new value brings no other image, so the programs that have seen the volumes are still the same.
+  if (startedEarly !== undefined && record.origin === 'env' && before.serving === 0) app.startedEarly = startedEarly
   if (shadow === undefined) return { ...app, scale: draft.scale }
   // The release that serves keeps its replicas during a shadow.
   const unscaled = Object.keys(before.scale).filter(name => !Object.hasOwn(draft.scale, name))

@@ -9,7 +9,7 @@ import { someOf } from '../lists.ts'
 import { newSecret } from '../secrets.ts'
 import type { Application } from '../state/applications.ts'
 import { isUnderway } from '../state/history.ts'
-import { awaitsFirstStart } from '../state/stops.ts'
+import { awaitsFirstStart, presentRelease } from '../state/stops.ts'
 import { namesIn, setsOf } from '../state/variable-sets.ts'
 import { encodeValues, readTemplates, readVariables, type Variables } from '../variables/storage.ts'
 import { readServices, repeating } from './applications.ts'
@@ -81,12 +81,13 @@ async function applyEdit (edit: Edit, change: Change, context: OrderContext): Pr
 async function releaseRequestFor (
   { assigned, removed }: Edit, result: Edited, { application, now }: Change, context: OrderContext
 ): Promise<ReleaseRequest | undefined> {
-  const release = application?.releases.get(application.app.serving)
+  const release = application?.releases.get(presentRelease(application.app))
   const templates = await readTemplates(release, context)
   if (application === undefined || release === undefined || templates === undefined) return undefined
   const { variables, set, text } = result
   const write = async (number: number): Promise<unknown> => await writeSet({ ...set, release: number }, text, context)
-  return {
+  const change = { variables, assigned: [...assigned.keys()], write }
+  const request: ReleaseRequest = {
     ...repeating(release, await readServices(application, release, context), application),
     origin: 'env',
     at: now,
@@ -94,8 +95,13 @@ async function releaseRequestFor (
     templating: { templates: withoutGiven(templates, new Set(removed)) },
     variables: release.variables &&
       { ...release.variables, filled: release.variables.filled.filter(name => !removed.includes(name)) },
-    change: { variables, assigned: [...assigned.keys()], write }
+    change
   }
+  if (!awaitsFirstStart(application.app)) return request
+  // This release takes the place of one that has never run. So its jobs are still due, which `restores` would deny,
+  // and its values hold at once, since there are no working ones to return to.
+  const store = async (): Promise<void> => await storeSet(result, context)
+  return { ...request, restores: undefined, change: { ...change, write: store } }
 }
 
 function edited (before: Variables, { assigned, removed }: Edit, { caller }: OrderContext, at: number): Variables {

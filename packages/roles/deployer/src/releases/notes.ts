@@ -1,7 +1,7 @@
 /** What a plan tells besides its changes: consequences that its reader may not expect. Pure. */
 
 import {
-  exposuresOf, GUEST_TOPICS, publishersOf, ROUTES, type ServiceSpec, type ShadowOrder, UNKNOWN_IMAGE
+  GUEST_TOPICS, publishersOf, ROUTES, type ServiceSpec, type ShadowOrder, UNKNOWN_IMAGE
 } from '@hivemind/contracts'
 import { isLegacySpec } from '../compat.ts'
 import type { Release } from '../kinds.ts'
@@ -81,13 +81,6 @@ function earlierRevisionNotes (services: readonly DraftedService[], present: rea
   return listed(text, kept.map(({ name }) => name))
 }
 
-/** A host that only moves to another service is not given up. */
-function givenUpNotes (services: readonly DraftedService[], serving: readonly ServiceVersion[]): string[] {
-  const kept = new Set(exposuresOf(services).map(({ at }) => at))
-  const lost = exposuresOf(serving).map(({ at }) => at).filter(at => !kept.has(at))
-  return listed('this release gives up these hosts and ports', lost)
-}
-
 export function notesOf (
   { services, changed }: Draft, application: Application | undefined, snapshot: Snapshot, isCanary: boolean,
   origin: Release['origin']
@@ -106,7 +99,6 @@ export function notesOf (
     ...changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release serves yet, so this is no canary'] : [],
     ...Object.entries(SERVICE_NOTES).flatMap(([text, has]) => listed(text, services.filter(has).map(one => one.name))),
     ...keptScaleNotes(services, origin),
-    ...givenUpNotes(services, serving),
     ...stopNotes(services, serving),
     ...addressNotes(services),
     ...tunnelNotes(services, snapshot),

@@ -1,7 +1,7 @@
 /** Which application is a copy of which, as `app restore --as` has recorded it. Pure. */
 
 import { notFound } from '@hivemind/role'
-import { type Application, findApplication } from '../state/applications.ts'
+import { type Application, findApplication, type NamedSpec } from '../state/applications.ts'
 import type { Inventory } from '../state/inventory.ts'
 
 /** It compares IDs, because another application may have got the name of the source. */
@@ -15,4 +15,18 @@ export function findCopy (name: string, source: string, { applications }: Invent
   if (isCopyOf(original, copy)) return copy
   throw new Error(`${name} is not recorded as a copy of ${source}, so --replace does not overwrite it. To make a ` +
     'copy, give --as a new name and leave out --replace. Nothing was changed')
+}
+
+export const hostsOf = (services: ReadonlyArray<Pick<NamedSpec, 'spec'>>): string[] =>
+  services.flatMap(({ spec }) => spec.routes.map(({ host }) => host))
+
+/**
+ * Those of these hosts that the source of a copy has, or had. The source forgets a host when its old releases are
+ * pruned, so the copy records the answer with each of its own releases.
+ */
+export function hostsFromSource (hosts: readonly string[], copy: Application, { applications }: Inventory): string[] {
+  const source = [...applications.values()].find(one => isCopyOf(one, copy))
+  if (source === undefined) return []
+  const known = new Set([...hostsOf([...source.revisions.values()]), ...copy.app.sourceHosts ?? []])
+  return [...new Set(hosts)].filter(host => known.has(host))
 }

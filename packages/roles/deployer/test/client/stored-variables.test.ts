@@ -362,3 +362,20 @@ t.test('a variable cannot bring a costly password hash', async t => {
   await shop.ship(web('x-hivemind: { route: a.test, port: 80, auth: staff }', secrets))
   await t.rejects(shop.set(withCost(11)), /user number 1 is so costly/)
 })
+
+t.test('variables that are set before the first start reach it, and its jobs are still due', async t => {
+  const shop = new Shop()
+  shop.role.apply({ capabilities: [RUNTIME_OPTIONS, STORED_VARIABLES, ROUTE_ACCESS] })
+  shop.upload(imageOf('v1'))
+  const request = await shop.request(web('environment: { A: "${A}", B: "${B}" }', '  db:\n    image: app'))
+  await shop.role.ask('app-apply', { ...request, version: 0, noStart: true }, OPERATOR)
+  await shop.order('start', { services: ['db'] })
+  t.strictSame((await shop.set({ A: 'one' })).announcements, ['stops these services until the next app start: db'])
+  await shop.set({ B: 'two' })
+  t.strictSame([(await shop.show()).state, shop.app().startedEarly], ['stopped', ['db']])
+  const { release } = await shop.order('start')
+  const application = findApplication('shop', readApplications(shop.role.resources))
+  const name = servicesOf(application, release).find(one => one.name === 'web')?.secret
+  t.strictSame(JSON.parse(String(await shop.role.ask('peek', { name }, ADMIN))).environment, { A: 'one', B: 'two' })
+  t.equal(application.releases.get(release)?.restores, undefined)
+})

@@ -181,7 +181,7 @@ t.test('an order that replaces one member says first that another one is down', 
     await model.hang(...down)
     model.client.apply({ ...members(1), ...members(2, {}, ['m1']) })
     const snapshot = new Snapshot(model.view)
-    const lines = switchInterruptions(findApplication('shop', snapshot.applications), 1, 2, snapshot)
+    const lines = switchInterruptions(findApplication('shop', snapshot.applications), 1, 2, snapshot).outages
     t.strictSame(lines.flatMap(line => /quorum.*: (.*)/.exec(line)?.[1] ?? []), named)
   }
 })

@@ -71,3 +71,23 @@ t.test('the history shows a release as stopped until its first start', async t =
   await deployer.order('start')
   t.equal((await deployer.show()).releases[0]?.state, 'rolling')
 })
+
+for (const [title, copy, result, unfilled] of [
+  ['a complete copy', COPY, { state: 'succeeded', startedAt: 1 }, 'uploads'],
+  ['a copy into the inner volume', { ...COPY, path: '/data/uploads' }, { state: 'succeeded', startedAt: 1 }, 'data'],
+  ['a copy that was cancelled before it began', COPY, { state: 'cancelled' }, 'data, uploads'],
+  ['a copy out of the service', { service: 'db', path: '/data' }, { state: 'succeeded', startedAt: 1 }, 'data, uploads']
+] as const) {
+  t.test(`after ${title}, the first start warns once of ${unfilled}`, async t => {
+    const deployer = await created()
+    const volumes = [{ name: 'data', path: '/data' }, { name: 'uploads', path: '/data/uploads' }]
+    await deployer.apply({ db: { volumes }, twin: mounting('data') }, { noStart: true })
+    await deployer.order('copy', copy, ADMIN)
+    for (const { name, definition } of deployer.rows(RUN.name))
+      deployer.put(RUN.name, name, { ...definition, ...result })
+    t.strictSame((await deployer.order('start', { services: ['db'] })).warnings, [
+      `app cp has not filled these volumes, so they are empty if they are new: ${unfilled}`
+    ])
+    t.strictSame((await deployer.order('start')).warnings, [])
+  })
+}

@@ -65,8 +65,12 @@ export async function announce (
   { yes, dryRun }: { readonly yes?: boolean | undefined, readonly dryRun?: boolean | undefined }
 ): Promise<void> {
   for (const loss of new Set(losses)) context.progress.print(`warning: this ${printable(loss)}`)
-  if (losses.length === 0 || yes === true || dryRun === true || !canAsk(context)) return
-  if (await agrees(context, 'Go on?')) return
+  if (losses.length > 0 && yes !== true && dryRun !== true) await askToGoOn(context)
+}
+
+/** @throws {HivemindError} HIVE_CLI_UNCONFIRMED if a user at a terminal does not agree */
+export async function askToGoOn (context: Context): Promise<void> {
+  if (!canAsk(context) || await agrees(context, 'Go on?')) return
   throw new HivemindError(
     errorOf('HIVE_CLI_UNCONFIRMED', 'the answer was not yes', { hint: 'Add --yes, or answer y.' })
   )

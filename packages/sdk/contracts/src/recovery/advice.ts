@@ -211,8 +211,9 @@ function restoreStep (ways: readonly Way[]): Step {
  * What a restore has to say before it passes over data that is newer than its own, or may be.
  *
  * @param at - the time of the backup that it takes; undefined if the volume begins empty
+ * @param isInUse - whether the user sees the present data at work, and so means to replace an intact disk
  */
-export function newerDataWarnings (volume: DataSources, at: number | undefined): readonly string[] {
+export function newerDataWarnings (volume: DataSources, at: number | undefined, isInUse = false): readonly string[] {
   const { name, disk, kept, standby, backup } = volume
   const own = kept.find(({ returnsBy }) => returnsBy === 'adopt')
   const hasNewerStandby = needsRecovery(volume) && standby !== undefined && (standby.at ?? Infinity) > (at ?? 0)
@@ -220,7 +221,7 @@ export function newerDataWarnings (volume: DataSources, at: number | undefined):
     ? `; to use that instead: ${remedyText(promotionSteps(volume, [volume]))}`
     : ''
   return [
-    (disk.state === 'intact' || disk.state === 'unreachable') &&
+    ((disk.state === 'intact' && !isInUse) || disk.state === 'unreachable') &&
       `this replaces the newer data of ${name} on ${disk.node}, which stays there as a kept disk`,
     own !== undefined && `${own.node.name} keeps a disk of ${name} that may have newer data: hivemind volume disks`,
     hasNewerStandby && `the standby of ${name} on ${standby.node.name} has newer data, up to ${standby.atText}${promotion}`,

@@ -2,16 +2,16 @@
  * `hivemind app scale`, `stop`, `start`, `restart`, `rollback`, `promote` and `remove`. Each sends one order to the
  * deployer, and then waits until the cluster has carried it out.
  */
+
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import {
   type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError, type Values
 } from '@hivemind/command'
-import { confirmOnTerminal } from '@hivemind/command/input'
 import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import { type AppStatus, DEPLOYER, type Plan } from '@hivemind/contracts'
-import { announceOrder } from '../cluster/announcements.ts'
+import { announceOrder, announcePlan } from '../cluster/announcements.ts'
 import { explainOldDeployer } from '../cluster/compat.ts'
 import { askDeployer, fetchStatus } from '../cluster/requests.ts'
 import { type FollowOptions, followOptions, followRollout, showPlan } from '../rollout/progress.ts'
@@ -117,8 +117,8 @@ export const appRemove = defineCommand({
   operands: [NAME],
   async run ({ operands: [name = ''], options }, context) {
     if (options['dry-run']) return await order(context, 'app-remove', { name }, options)
-    await announceOrder(context, 'app-remove', { name }, true)
-    await confirmOnTerminal(context, options.yes, name, `stop and remove the application ${name}`)
+    const tried = await askDeployer<Plan>(context, 'app-remove', { name }, { dryRun: true })
+    await announcePlan(context, tried, { yes: options.yes, action: `stop and remove the application ${name}` })
     const plan = await askDeployer<Plan>(context, 'app-remove', { name }, reasonOf(options.reason))
     return await followRemoval(context, plan, options)
   }

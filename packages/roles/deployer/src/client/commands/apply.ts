@@ -5,6 +5,7 @@
  * as a dry run, uploads the images, orders the release, and follows the rollout. `plan` only shows the dry run. If the
  * files are the configuration of a cluster instead, both commands hand them to the core.
  */
+
 import { EXIT } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
 import type { CoreServices } from '@hivemind/command/clients'
@@ -90,7 +91,7 @@ export const applyCommand = (core: CoreServices) => defineCommand({
     await images.provide(context, options.builder)
     const request = { application: images.application, hashes: images.hashes, ...terms, version: tried.version }
     // Only now is it known which images have changed.
-    await announcePlan(context, await dryRunOrder(context, request), options.yes)
+    await announcePlan(context, withWarnings(await dryRunOrder(context, request), warnings), { yes: options.yes })
     const plan = await sendOrder(context, { ...request, commit }, options.reason)
     const notes = [...await projectNotes(project), ...images.notes, ...plan.notes]
     const wait = options.wait + 1_000 * (shadow?.seconds ?? 0)

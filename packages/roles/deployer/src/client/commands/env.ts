@@ -1,4 +1,5 @@
 /** `hivemind app env`: sets, lists and unsets the variables that the cluster stores for an application. */
+
 import { isUtf8 } from 'node:buffer'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, errorOf, usageError, type Values } from '@hivemind/command'
@@ -147,12 +148,12 @@ async function order (
     if (code !== EXIT.ok) context.progress.print(printable(`warning: ${formerValueWarning(plan)}`))
     return code
   }
-  const { app, variables, notes, warnings = [] } = plan
+  const { app, variables, notes } = plan
   context.output.show({
     kind: 'ApplicationPlan', item: plan,
     text: () => [
       `${verb} ${someOf(variables)} for ${app}; no service is replaced`,
-      ...notes.map(note => `note: ${note}`), ...warnings.map(warning => `warning: ${warning}`)
+      ...notes.map(note => `note: ${note}`)
     ].map(printable).join('\n')
   })
   return EXIT.ok

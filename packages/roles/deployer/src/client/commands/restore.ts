@@ -8,16 +8,16 @@ import { isDeepStrictEqual } from 'node:util'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import { type Context, defineCommand, errorOf, pause, throwIfInterrupted } from '@hivemind/command'
-import { confirm } from '@hivemind/command/input'
 import {
   checkOption, formatDuration, paint, printable, reasonOf, reasonOption, type Style, sign, yesOption
 } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import {
-  APPLICATION_LIMITS, type AppStatus, DEPLOYER, hasDamagedBackup, type RestorePlan, type RestoreRequest, restoreText,
-  type Salvaged, salvageLines, stallWatch
+  APPLICATION_LIMITS, type AppStatus, DEPLOYER, hasDamagedBackup, type RestorePlan, type RestoreRequest,
+  restoreText, type Salvaged, salvageLines, stallWatch
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
+import { announcePlan } from '../cluster/announcements.ts'
 import { explainOldDeployer } from '../cluster/compat.ts'
 import { chosenBackup } from '../cluster/release-backup.ts'
 import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
@@ -94,6 +94,7 @@ export const appRestore = defineCommand({
       await askDeployer<RestorePlan>(context, ASK, { ...request, at }, { dryRun: true }).catch(explainOldDeployer))
     if (options['dry-run']) {
       output.show({ kind: 'ApplicationRestorePlan', item: planned, text: style => restorePlanText(planned, style) })
+      await announcePlan(context, planned, { yes: true })
       return planned.refusals.length === 0 ? EXIT.ok : EXIT.conflict
     }
     throwIfRefused(planned)
@@ -102,7 +103,11 @@ export const appRestore = defineCommand({
     const volumes = planned.restore.volumes.map(one => printable(one.name))
     const effect = `replace the data of ${planned.app} (${volumes.length === 1 ? 'volume' : 'volumes'} ` +
       `${volumes.join(', ')})${replace ? ` with that of ${name}` : ''}`
-    if (!isNewCopy && !cancel) await confirm(context, yes, planned.app, effect)
+    await announcePlan(context, planned, {
+      yes,
+      action: isNewCopy || cancel ? undefined : effect,
+      refusesScripts: true
+    })
     // The order names the backup that was shown, since a newer one may have been recorded while the user was reading.
     const order = { ...request, record: planned.restore.record }
     const plan = await askDeployer<RestorePlan>(context, ASK, order, reasonOf(options.reason))
@@ -127,6 +132,7 @@ export async function verifyApplication (context: Context, given: string): Promi
   const request: RestoreRequest = { name, as, temporary: true }
   const plan = await askDeployer<RestorePlan>(context, ASK, request)
   if (output.form === 'table') output.write(`${restorePlanText({ ...plan, notes: [] }, output.style)}\n`)
+  await announcePlan(context, plan, { yes: true })
   const checked = await awaitRestore(context, plan, VERIFY_WAIT_MS)
   await withRetries(context, `Remove the copy: hivemind app remove ${as}.`, async () =>
     await askDeployer(context, 'app-remove', { name: as }))

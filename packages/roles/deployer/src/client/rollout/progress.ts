@@ -31,7 +31,7 @@ export interface FollowOptions {
 
 export async function showPlan (context: Context, plan: Plan): Promise<void> {
   context.output.show({ kind: 'ApplicationPlan', item: plan, text: style => planText(plan, style) })
-  await announcePlan(context, plan, true)
+  await announcePlan(context, plan, { yes: true })
 }
 
 /** Print the plan of an accepted order, then the progress and result of its rollout. @returns ok if it succeeded */

@@ -115,8 +115,9 @@ export const isSuccess = (end: RolloutResult): boolean =>
 const PAINTS: Readonly<Record<ServiceChange['action'], Paint>> =
   { add: 'green', change: 'yellow', scale: 'yellow', run: 'yellow', keep: 'dim', remove: 'red' }
 
+/** The warnings are left out, because `announcePlan` prints them before the order is sent. */
 export function planText (plan: Plan, style: Style): string {
-  const { app, release, changed, services, exposed, needsAdmin, refusals, notes, warnings = [] } = plan
+  const { app, release, changed, services, exposed, needsAdmin, refusals, notes } = plan
   const columns = ['SERVICE', 'ACTION', 'REPLICAS', 'CHANGES'].map(title => ({ title }))
   const rows = services.map(({ service, action, replicas, changes }) =>
     [service, { text: action, paint: PAINTS[action] }, replicas, changes.join(', ')])
@@ -130,7 +131,6 @@ export function planText (plan: Plan, style: Style): string {
       `${at} ${sign(style, 'arrow')} ${redirect ?? `${service}:${port}`}, to ${to}`)),
     ...lines('disk', 'bold', plan.diskMiB ? [`reserves at least ${formatSize(plan.diskMiB * 1_048_576)} more`] : []),
     ...lines('note', 'dim', notes),
-    ...lines('warning', 'yellow', warnings),
     ...lines('needs an admin', 'yellow', needsAdmin),
     ...lines('refused', 'red', refusals)
   ].join('\n')

@@ -32,8 +32,20 @@ const namesOf = (services: readonly NamedSpec[]): string[] => services.map(({ na
 const shareVolume = (one: NamedSpec, other: NamedSpec): boolean =>
   one.spec.volumes.some(({ name }) => other.spec.volumes.some(volume => volume.name === name))
 
+export interface Interruptions {
+  /** These end by themselves, once the new replicas run. */
+  readonly pauses: readonly string[]
+  /** These may last, because something else is down already. */
+  readonly outages: readonly string[]
+}
+
 /** For an order that lets a rollout go on, or go back: only the revisions that run now are replaced. */
-export function switchInterruptions (application: Application, from: number, to: number, snapshot: Snapshot): string[] {
+export function switchInterruptions (
+  application: Application,
+  from: number,
+  to: number,
+  snapshot: Snapshot
+): Interruptions {
   const { name } = application.row
   const started = new Set(snapshot.replicasOf(name).filter(({ isStarted }) => isStarted).map(one => one.revision))
   const present = servicesOf(application, from).filter(({ revision }) => started.has(revision))
@@ -45,7 +57,7 @@ export function switchInterruptions (application: Application, from: number, to:
 export function updateInterruptions (
   app: string, present: readonly ServiceVersion[], after: ReadonlyArray<ScaledService & Pick<DraftedService, 'keeps'>>,
   snapshot: Snapshot
-): string[] {
+): Interruptions {
   const updates = after.filter(runs).flatMap(one => {
     const replaced = predecessorsOf(one.name, present, after)
       .filter(old => runs(old) && old.number !== one.keeps && (old.name === one.name || shareVolume(old, one)))
@@ -53,15 +65,16 @@ export function updateInterruptions (
       replaced.some(({ spec }) => stopsForVolumes(spec, one.spec) || [spec, one.spec].some(sharesNetwork))
     return replaced.length === 0 ? [] : { ...one, stopsFirst }
   })
-  return [
-    ...updates.filter(({ stopsFirst }) => stopsFirst).map(({ name }) => [
-      `interrupts ${app}/${name}, which stops before it starts again`,
-      ...listed('and what depends on it', namesOf(dependentsOf([name], after)))
-    ].join(', ')),
+  const pauses = updates.filter(({ stopsFirst }) => stopsFirst).map(({ name }) => [
+    `interrupts ${app}/${name}, which stops before it starts again`,
+    ...listed('and what depends on it', namesOf(dependentsOf([name], after)))
+  ].join(', '))
+  const outages = [
     ...listed('may cost a quorum, because these services with the same image are down already',
       missingMembers(new Set(namesOf(updates)), new RolloutState(app, snapshot, new Clock(0)))),
     ...balancerInterruptions(app, updates.filter(({ stopsFirst }) => !stopsFirst), snapshot)
   ]
+  return { pauses, outages }
 }
 
 /** The order names a service that it scales to 0, but not the services that need it. */

@@ -24,7 +24,7 @@ export function stopsAfter (application: Application | undefined, { services }: 
 }
 
 export function withStops (app: App, { stopped, isFirst }: Stops): App {
-  const { stopped: _before, startedEarly: _early, rollout, ...others } = app
+  const { stopped: _before, rollout, ...others } = app
   if (isFirst) return { ...others, stopped }
   return { ...others, ...rollout && { rollout }, ...stopped.length > 0 && { stopped } }
 }

@@ -1,18 +1,18 @@
 /**
- * Tells how much disk a release takes, and refuses a release or an `app scale` that certainly does not fit. Pure.
+ * Tells how much disk a release takes, and refuses an order that certainly does not fit. Pure.
  *
  * A new application must leave the floor of each node free. Later releases may use the floor, so that a fix can be
  * deployed on a full node.
  */
 
-import type { Caller, MemberRow } from '@hivemind/role'
+import type { Caller, MemberRow, ResourceRow } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import type { App } from '../../kinds.ts'
 import { someOf } from '../../lists.ts'
 import { type Application, servicesOf } from '../../state/applications.ts'
 import { scopeTags } from '../../state/disk-groups.ts'
 import { isUnderway, type ScaledService } from '../../state/history.ts'
-import type { Snapshot } from '../../state/snapshot.ts'
+import { listOf, type Snapshot } from '../../state/snapshot.ts'
 import type { Draft } from '../draft.ts'
 import { type Demand, demandsOf, hasFile, STORAGE, sizeMiBOf, sum, totalMiB } from './demands.ts'
 
@@ -45,6 +45,18 @@ export function scaleDiskRefusals (
     .sort((one, other) => other - one).slice(0, -added))
   const demands = demandsOf(app, scaled.filter(({ added }) => added > 0), application, snapshot)
   return shortages(demands, { keepsFloor: false, promised: [], freedMiB: sum(freed) }, snapshot).slice(0, 1)
+}
+
+export type DefinedVolume = Pick<ResourceRow, 'name' | 'definition'>
+
+/** A restore keeps the disks that it replaces, so it frees nothing. It may use any hypervisor, and the floor. */
+export function newVolumeRefusals (volumes: readonly DefinedVolume[], snapshot: Snapshot): readonly string[] {
+  const nodes = snapshot.view.members.filter(node => snapshot.takesGuests(node))
+  const demands = volumes.filter(({ definition }) => definition['storage'] === STORAGE).map(({ name, definition }) => {
+    const sizeMiB = sum(listOf<{ readonly sizeMiB: number }>(definition['disks']).map(disk => disk.sizeMiB))
+    return { services: [`the volume ${name}`], sizeMiB, count: 1, nodes }
+  })
+  return shortages(demands, { keepsFloor: false, promised: [], freedMiB: 0 }, snapshot).slice(0, 1)
 }
 
 function draftDemands (order: Order, draft: Draft, scope: Caller['scope'], snapshot: Snapshot): readonly Demand[] {
