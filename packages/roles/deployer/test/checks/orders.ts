@@ -1,14 +1,24 @@
 /** Every order of the deployer as a dry run that concerns the service `web`, and the states that tests put it in. */
 import {
-  BACKUP_RECORD, GUEST_TOPICS, JOBS, type Plan, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT, REPLICAS_FEATURE,
-  ROUTE_ACCESS, RUNTIME_OPTIONS, STORED_VARIABLES, volumeDefinition
+  ADMIN_ONLY_MARK,
+  BACKUP_RECORD,
+  GUEST_TOPICS,
+  JOBS,
+  type Plan,
+  PROTECTED_VOLUMES,
+  RELEASE_SNAPSHOT_SUPPORT,
+  REPLICAS_FEATURE,
+  ROUTE_ACCESS,
+  RUNTIME_OPTIONS,
+  STORED_VARIABLES,
+  volumeDefinition
 } from '@hivemind/contracts'
 import { APP, type App } from '../../src/kinds.ts'
 import { ADMIN, compiled, Deployer, imageOf, type Services } from '../deployer.ts'
 
 export type Terms = NonNullable<Parameters<Deployer['order']>[2]>
 
-export const CAPABILITIES =
+const CAPABILITIES =
   [RUNTIME_OPTIONS, PROTECTED_VOLUMES, JOBS, STORED_VARIABLES, ROUTE_ACCESS, RELEASE_SNAPSHOT_SUPPORT.orders]
 export const OWN = { 'hivemind-app': 'shop' }
 
@@ -29,6 +39,10 @@ export function addBackedUpVolume (deployer: Deployer): void {
   const at = deployer.nowMs - 1_000
   deployer.put('vm', 'volume.shop_data', volumeDefinition(), OWN)
   deployer.put(BACKUP_RECORD.name, 'last', { subject: 'app/shop', at, secret: 'hivemind-backup.a', parts })
+}
+
+export function closeVolume (deployer: Deployer): void {
+  deployer.put('vm', 'volume.shop_data', volumeDefinition(), { ...OWN, ...ADMIN_ONLY_MARK })
 }
 
 export const feed = (topic: string, origin: string, facts: Record<string, unknown>) =>
@@ -97,6 +111,7 @@ export async function tryOrder (
 ): Promise<Plan> {
   const [prepare, verb, input] = ORDERS[order]
   const deployer = upgraded()
+  closeVolume(deployer) // While the volume is closed, an admin can give it to any file.
   // `apply --no-start` must find another file than the one that it brings.
   await prepare(deployer, order === 'apply --no-start' ? { ...files, next: files.present } : files)
   addBackedUpVolume(deployer)

@@ -2,13 +2,24 @@
  * Goal: all orders that can cause the condition of a check get the same consequence from it, and the ways out of
  * trouble stay open. Method: each case sets up one condition, and tries each order on a cluster of its own.
  */
-import { ADMIN_ONLY_MARK, GUEST_TOPICS, type Plan, ROUTE, volumeDefinition } from '@hivemind/contracts'
+import { GUEST_TOPICS, type Plan, ROUTE } from '@hivemind/contracts'
 import t from 'tap'
 import { CHECKS } from '../../src/checks/index.ts'
 import { APP, RUN } from '../../src/kinds.ts'
 import { TAGS } from '../../src/state/names.ts'
 import { ADMIN, type Deployer, imageOf, OPERATOR, type Services } from '../deployer.ts'
-import { ALL_ORDERS, feed, NODE, type Order, OWN, patchApp, placeGuests, type Terms, tryOrder } from './orders.ts'
+import {
+  ALL_ORDERS,
+  closeVolume,
+  feed,
+  NODE,
+  type Order,
+  OWN,
+  patchApp,
+  placeGuests,
+  type Terms,
+  tryOrder
+} from './orders.ts'
 
 interface Case {
   /** The fields of `web`, those that differ in the next file, and the services beside it. */
@@ -34,10 +45,6 @@ const CALLER = { front: { dependsOn: [{ service: 'web', condition: 'started' }] 
 const on = (node: string) => ({ container: { nodeTags: `rack=${node}` } })
 const token = (memoryMiB = 8_192): Terms =>
   ({ asker: { permission: 'deployer', scope: { apps: ['shop'], hosts: [], grants: [], memoryMiB, diskMiB: 100_000 } } })
-
-function closeVolume (deployer: Deployer): void {
-  deployer.put('vm', 'volume.shop_data', volumeDefinition(), { ...OWN, ...ADMIN_ONLY_MARK })
-}
 
 function addReplica (deployer: Deployer): void {
   const tags = { ...OWN, [TAGS.service]: 'web', [TAGS.revision]: 'shop.web.1' }
