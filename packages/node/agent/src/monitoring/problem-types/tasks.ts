@@ -9,7 +9,7 @@ export interface FailedTask {
   readonly heldQueue: string
 }
 
-interface LostTask {
+export interface LostTask {
   readonly task: string
   readonly action: string
   readonly why: string
