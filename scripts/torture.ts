@@ -16,6 +16,9 @@ import { tortureStandbys } from './torture/applications/standbys.ts'
 import { CALENDAR_BUGS } from './torture/calendar/planted.ts'
 import { tortureCalendar } from './torture/calendar/run.ts'
 import { tortureClusters } from './torture/clusters/run.ts'
+import { CONSUMER_FAULTS } from './torture/consumers/faults.ts'
+import { CONSUMER_BUGS } from './torture/consumers/planted.ts'
+import { type ConsumerPlan, tortureConsumers } from './torture/consumers/run.ts'
 import { FAULTS } from './torture/faults.ts'
 import { fillLog } from './torture/fill.ts'
 import { INCIDENT_NAMES, tortureIncidents } from './torture/incidents/run.ts'
@@ -34,12 +37,16 @@ import { tortureTraffic } from './torture/traffic.ts'
 import { upgradeCluster } from './torture/upgrade.ts'
 
 const NAMES = [...FAULTS.keys()].join(',')
+const wrapped = (names: readonly string[]): string =>
+  names.join(', ').replace(/(.{1,96})(?: |$)/g, `${' '.repeat(16)}$1\n`).trimEnd()
 const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles N] [--seed N]
        npm run torture -- [--cycles N] [--appends N] [--entries N]
        npm run torture -- --mixed [--seed N] [--minutes N] [--faults LIST] [--release COMMIT]
        npm run torture -- --mixed --steps FILE [--release COMMIT]
        npm run torture -- --mixed --planted LAWS
        npm run torture -- --calendar [--seed N | --short | --planted BUGS]
+       npm run torture -- --consumers [--seed N] [--minutes N | --short] [--faults LIST]
+       npm run torture -- --consumers --planted BUGS
        npm run torture -- --tasks N [--targets N] [--seed N]
        npm run torture -- --requests N [--seed N]
        npm run torture -- --clusters [--seed N]
@@ -68,7 +75,10 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --planted LAWS  plant a bug against each of these laws, which the mixed run must find; all, or some of 1 to 7
   --calendar    instead: the clocks of a whole site pass 14 months, in which a person only answers alerts.
                 Its --planted takes all, 1 for an expired certificate, or 2 for the lost usage of a removed proxy
-  --short       only the first weeks of the calendar
+  --consumers   instead: roles apply events to PostgreSQL and run tasks for --minutes (default 15). Its --faults are
+${wrapped(CONSUMER_FAULTS)}.
+                Its --planted takes all, 1 for an early checkpoint, or 2 and 3 for ignored fences
+  --short       only the first weeks of the calendar, or each fault of --consumers once
   --entries N   instead: fill three voters with N entries of 256 bytes, compact, and add a voter
   --tasks N     instead: run a queue of N tasks while the leader and targets are killed about 100 times
   --targets N   agents that run each task, three of them voters (default 20)
@@ -76,7 +86,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --clusters    instead: two clusters share a route; one is overloaded, then loses its instance
   --upgrade COMMIT  instead: upgrade three voters of that release under writes, and print the longest pause
   --incidents LIST  instead: stage incidents, which status must show and why must explain; all, or some of
-${INCIDENT_NAMES.join(', ').replace(/(.{1,96})(?: |$)/g, `${' '.repeat(16)}$1\n`).trimEnd()}
+${wrapped(INCIDENT_NAMES)}
   --setup PARTS instead: set up and upgrade machines over ssh; all, or some of mixed,cuts,upgrade,firewalls
   --updates N   instead: update an application N times under load, then apply three bad versions
   --uploads N   instead: update a service with an uploads volume N times in each order, under load
@@ -115,6 +125,7 @@ const { values } = parseArgs({
     seed: { type: 'string' },
     mixed: { type: 'boolean' },
     calendar: { type: 'boolean' },
+    consumers: { type: 'boolean' },
     short: { type: 'boolean' },
     steps: { type: 'string' },
     release: { type: 'string' },
@@ -169,8 +180,14 @@ async function hurt (): Promise<number> {
 const incidentsIn = (list: string): readonly string[] =>
   list === 'all' ? INCIDENT_NAMES : list.split(',').map(name => INCIDENT_NAMES.includes(name) ? name : misused())
 
+function bugsOfRun (): readonly Trial[] {
+  if (values.soak === true) return SOAK_BUGS
+  if (values.calendar === true) return CALENDAR_BUGS
+  return values.consumers === true ? CONSUMER_BUGS : PLANTED_BUGS.map(trialOf)
+}
+
 function bugsIn (list: string): readonly Trial[] {
-  const all = values.soak === true ? SOAK_BUGS : values.calendar === true ? CALENDAR_BUGS : PLANTED_BUGS.map(trialOf)
+  const all = bugsOfRun()
   return list === 'all' ? all : list.split(',').map(number => all[Number(number) - 1] ?? misused())
 }
 
@@ -181,10 +198,17 @@ function mixedPlan (): Plan {
   return { seed: seedOf(), minutes: whole(values.minutes, 10), faults }
 }
 
+function consumerPlan (): ConsumerPlan {
+  const names = values.faults?.split(',') ?? CONSUMER_FAULTS
+  const faults = names.map(name => CONSUMER_FAULTS.find(known => known === name) ?? misused())
+  return { seed: seedOf(), minutes: values.short === true ? 0 : whole(values.minutes, 15), faults }
+}
+
 async function broken (release?: OldRelease): Promise<number> {
   if (values.planted !== undefined) return await torturePlanted(say, bugsIn(values.planted))
   if (values.mixed === true) return (await tortureMixed(say, mixedPlan(), release?.hivemind)).length
   if (values.calendar === true) return (await tortureCalendar(say, values.short === true ? 'short' : seedOf())).length
+  if (values.consumers === true) return (await tortureConsumers(say, consumerPlan())).length
   if (values.replicas !== undefined) return await soak(say, churnPlan(whole(values.replicas, 1)))
   if (values.soak === true) {
     const minutes = whole(values.minutes, 60)
@@ -223,14 +247,16 @@ if (values.help === true) {
 } else {
   if (values.setup !== undefined) prepareSetupTorture()
   if (values.mixed !== true && (values.steps ?? values.release) !== undefined) misused()
-  if (values.calendar === true ? values.mixed : values.short) misused()
+  if ([values.mixed, values.calendar, values.consumers].filter(Boolean).length > 1) misused()
+  if (values.short === true && (values.calendar ?? values.consumers) !== true) misused()
   const hasMachines = values.mixed ?? values.calendar
-  if ((hasMachines ?? values.soak) !== true && values.planted !== undefined) misused()
+  const hasBugs = hasMachines ?? values.soak ?? values.consumers
+  if (hasBugs !== true && values.planted !== undefined) misused()
   if (values.replicas !== undefined && (values.soak !== true || (values.minutes ?? values.cycles))) misused()
   // Its build needs the registry, which the network of the run does not reach.
   const release = values.release === undefined ? undefined : oldRelease(values.release) ?? misused()
   const { backups, standbys, incidents } = values
-  if (isForApplications || (backups ?? standbys ?? incidents ?? hasMachines ?? values.soak ?? values.nat) !== undefined)
+  if (isForApplications || (backups ?? standbys ?? incidents ?? hasBugs ?? values.nat) !== undefined)
     enterOwnNetwork({ hidesMounts: hasMachines === true })
   if (release === undefined) buildPackages(join(import.meta.dirname, '..'))
   process.exitCode = await broken(release) === 0 ? 0 : 1

@@ -10,7 +10,8 @@ import type { BugClass } from './bug-classes.ts'
 /** The package whose source is mutated. It decides which tests and simulations run. */
 const PACKAGES = [
   'raft', 'kernel', 'control', 'wal', 'agent', 'api', 'swim', 'feed', 'system', 'role-certificates', 'role-deployer',
-  'role-dns', 'role-fleet', 'role-floating-ip', 'role-hypervisor', 'role-nginx', 'role-notifier', 'role-ssh-proxy'
+  'role-dns', 'role-fleet', 'role-floating-ip', 'role-hypervisor', 'role-nginx', 'role-notifier', 'role-ssh-proxy',
+  'role' // The SDK comes last, because the names of the shipped roles begin with its own.
 ] as const
 export type PackageName = (typeof PACKAGES)[number]
 

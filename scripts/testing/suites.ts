@@ -99,7 +99,7 @@ export const ALWAYS_IN_GATE: readonly string[] = [
     upgrade/first-release upgrade/previous-release
     faults/failing-sync faults/frozen-disk faults/full-disk faults/full-disk-restart faults/full-disk-roles
     faults/partitions faults/power-cut faults/role-holders faults/stopped-leader faults/stuck-disk faults/wrong-clock
-    faults/mixed faults/calendar
+    faults/mixed faults/calendar faults/consumers
   `)
 ]
 

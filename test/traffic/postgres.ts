@@ -50,13 +50,27 @@ export class Postgres {
       options
     )
     await run('sh', ['-c', 'echo "host all all 127.0.0.0/8 trust" >> data/pg_hba.conf'], options)
+    await this.serve(hosts)
+  }
+
+  /** Start the server on the data that it has. */
+  async serve (hosts: readonly [string, ...string[]]): Promise<void> {
     const server = [join(BIN, 'postgres'), '-D', 'data', '-k', '', '-p', '5432', '-h', hosts.join()]
-    this.#child = spawn('setpriv', [...AS_POSTGRES, ...server], { ...options, stdio: 'ignore' })
+    this.#child = spawn('setpriv', [...AS_POSTGRES, ...server], { cwd: this.#directory, stdio: 'ignore' })
     await until('PostgreSQL', async () => await query(hosts[0], 5_432, 'select 1'))
+  }
+
+  /** End the server without a checkpoint, so that it recovers from its log at the next start. */
+  async crash (): Promise<void> {
+    if (this.#child?.kill('SIGQUIT') === true) await once(this.#child, 'exit')
   }
 
   async stop (): Promise<void> {
     if (this.#child?.kill('SIGINT') === true) await once(this.#child, 'exit')
-    rmSync(this.#directory, { recursive: true, force: true })
+    this.removeData()
+  }
+
+  removeData (): void {
+    rmSync(this.#directory, { recursive: true, force: true, maxRetries: 10 })
   }
 }

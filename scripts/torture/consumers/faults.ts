@@ -1,0 +1,179 @@
+/** The faults of the run. Each lasts until its effect is seen, is then ended, and says what it has done. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { draw, type RandomSource } from '@hivemind/base'
+import { until } from '../../../test/support/until.ts'
+import type { HeldStatement } from './database-proxy.ts'
+import { CONSUMING_ROLES, LOOPBACK, NODES, type Site } from './site.ts'
+import type { Workload } from './workload.ts'
+
+export interface Stage { readonly site: Site, readonly workload: Workload, readonly chance: RandomSource }
+
+/** @returns null if it has missed its moment, and must be tried again */
+type Fault = (stage: Stage) => Promise<string | null>
+/** Takes a node away while something is awaited. */
+type Outage = (site: Site, node: string, meanwhile: () => Promise<unknown>) => Promise<void>
+
+const ELECTED_ROLES = ['ledger', 'mailer'] as const
+const BOOKING = 'select book('
+const MAILING = "select deliver('mailer'"
+/** Longer than an agent waits with a checkpoint. */
+const SLOW_APPLY_MS = 7_000
+const TILL_EVENTS = 200
+
+function pick<Item> (chance: RandomSource, items: readonly Item[]): Item {
+  return items[draw(chance, items.length)] as Item
+}
+
+const othersThan = (node: string): string[] => NODES.filter(other => other !== node)
+
+const senderOf = ({ network }: Site, { senderIp }: HeldStatement): string =>
+  NODES.find(node => network.ip(node) === senderIp) ?? senderIp
+
+function signalAll (pids: readonly number[], signal: NodeJS.Signals): void {
+  for (const pid of pids) {
+    try { process.kill(pid, signal) } catch { /* It has ended since it was listed. */ }
+  }
+}
+
+const killed: Outage = async ({ fleet }, node, meanwhile) => {
+  await fleet.kill(node)
+  await meanwhile()
+  await fleet.start(node)
+}
+
+/** The roles and their watchdogs are frozen too, as in a suspended machine. */
+const frozen: Outage = async ({ network }, node, meanwhile) => {
+  const pids = network.processesOf(node)
+  signalAll(pids, 'SIGSTOP')
+  await meanwhile().finally(() => signalAll(pids, 'SIGCONT'))
+}
+
+const cutOff: Outage = async ({ network }, node, meanwhile) => {
+  network.cut(othersThan(node).flatMap(other => [[node, other], [other, node]] as const))
+  await meanwhile().finally(() => network.cut([]))
+}
+
+/** Wait until a role works on another node. */
+const successorOf = (site: Site, role: string, node: string): Promise<string> =>
+  until(`a successor of ${node} for ${role}`, async () => {
+    await pause(200)
+    for (const other of othersThan(node)) if ((await site.role(role, other)).here?.state === 'ready') return other
+    return null
+  })
+
+const ofHolder = (outage: Outage): Fault => async ({ site, chance }) => {
+  const role = pick(chance, ELECTED_ROLES)
+  const node = await site.holder(role)
+  await outage(site, node, () => successorOf(site, role, node))
+  return `${role} on ${node}`
+}
+
+const ofLeader = (outage: Outage): Fault => async ({ site, chance }) => {
+  const { name } = await site.fleet.leader()
+  const witness = site.client(pick(chance, othersThan(name)))
+  await outage(site, name, async () => {
+    await until('another leader', async () => ((await witness.status()).leader?.name ?? name) !== name)
+    await pause(draw(chance, 3_000))
+  })
+  return name
+}
+
+/** An election or a node that has only just returned may refuse the move, so it is asked for until it holds. */
+async function move (site: Site, name: string, to: string): Promise<void> {
+  await until(`${name} to move to ${to}`, () => site.client(to).call('role-move', { params: { name }, body: { to } }))
+}
+
+const moveRole: Fault = async ({ site, chance }) => {
+  const role = pick(chance, ELECTED_ROLES)
+  const from = await site.holder(role)
+  await move(site, role, pick(chance, othersThan(from)))
+  return `${role} from ${from} to ${await successorOf(site, role, from)}`
+}
+
+const updateRole: Fault = async ({ site, chance }) => {
+  const [name, node] = [pick(chance, CONSUMING_ROLES), pick(chance, NODES)]
+  const { config, revision: generation } = await site.role(name, node)
+  await until(`the update of ${name}`, async () => {
+    const { update, config: present } = await site.role(name, node)
+    if (update !== null) throw new Error(`it is at ${JSON.stringify(update)}`)
+    if (present['generation'] === generation) return true
+    await site.client(node).call('role-update', { params: { name }, body: { config: { ...config, generation } } })
+    return false
+  })
+  return name
+}
+
+const restartDatabase: Fault = async ({ site, chance }) => {
+  const downMs = draw(chance, 2_000)
+  await site.postgres.crash()
+  await pause(downMs)
+  await site.postgres.serve([LOOPBACK])
+  return `after ${downMs} ms`
+}
+
+const loseAnswer: Fault = async ({ site }) => {
+  const booking = await site.proxy.hold(BOOKING)
+  const isCommitted = (await booking.run()).includes('SELECT 1')
+  return isCommitted ? `to a commit of ${senderOf(site, booking)}` : null
+}
+
+/** A booking reaches the database after the next holder has booked the same events. Only the fence stops it. */
+const delayBooking: Fault = async ({ site, chance }) => {
+  const booking = await site.proxy.hold(BOOKING)
+  const from = senderOf(site, booking)
+  const to = pick(chance, othersThan(from))
+  const before = await site.lastApplied('ledger')
+  await until('a booking of the next holder', async () => {
+    await move(site, 'ledger', to)
+    await pause(300)
+    return await site.lastApplied('ledger') !== before
+  })
+  return (await booking.run()).includes('fenced out') ? `${from} was fenced out` : null
+}
+
+/** Two batches are never applied, although there was time to write a checkpoint for them. */
+const killDuringApply: Fault = async ({ site }) => {
+  const mailing = await site.proxy.hold(MAILING)
+  const node = senderOf(site, mailing)
+  const caching = await site.proxy.hold(`cache on ${node}`)
+  await pause(SLOW_APPLY_MS)
+  await killed(site, node, async () => {
+    mailing.drop()
+    caching.drop()
+  })
+  return `mailer and cache on ${node}`
+}
+
+const refuseEntries: Fault = async ({ site, workload, chance }) => {
+  const { refused } = workload.expected
+  const before = refused.size
+  const from = await site.holder('till')
+  const to = pick(chance, othersThan(from))
+  await until('the till to write', () => {
+    const input = { first: workload.takeNumbers(TILL_EVENTS), count: TILL_EVENTS }
+    return site.client(from).call('role-ask', { params: { name: 'till', ask: 'ring' }, body: { input } })
+  })
+  await move(site, 'till', to)
+  await successorOf(site, 'till', from)
+  await until('the log', () => workload.readLog(site.client(to)).then(() => true))
+  return refused.size > before ? `${refused.size - before} events of ${from}` : null
+}
+
+export const FAULT_BY_NAME = {
+  'holder-killed': ofHolder(killed),
+  'holder-frozen': ofHolder(frozen),
+  'holder-cut-off': ofHolder(cutOff),
+  'leader-killed': ofLeader(killed),
+  'leader-frozen': ofLeader(frozen),
+  'leader-cut-off': ofLeader(cutOff),
+  'role-moved': moveRole,
+  'role-updated': updateRole,
+  'database-restarted': restartDatabase,
+  'answer-lost': loseAnswer,
+  'booking-late': delayBooking,
+  'apply-killed': killDuringApply,
+  'entries-refused': refuseEntries
+} as const
+
+export type ConsumerFault = keyof typeof FAULT_BY_NAME
+export const CONSUMER_FAULTS = Object.keys(FAULT_BY_NAME) as readonly ConsumerFault[]

@@ -1,0 +1,23 @@
+/** Bugs in the product that the run must find, each with the fault that exposes it. */
+import type { Trial } from '../mixed/planted.ts'
+import type { ConsumerFault } from './faults.ts'
+
+const runWith = (fault: ConsumerFault) => (): readonly string[] =>
+  ['--consumers', '--short', '--seed', '1', '--faults', fault]
+
+export const CONSUMER_BUGS: readonly Trial[] = [{
+  id: 'agent-checkpoint-before-apply', bug: 'a checkpoint includes a batch that is still being applied',
+  file: 'roles/consumers/delivery.ts', text: 'const outcome = await applying',
+  becomes: 'this.#advance(batch)\n    const outcome = await applying',
+  prepare: runWith('apply-killed'), finding: /^VIOLATION .* missed event /
+}, {
+  id: 'control-event-fence-ignored', bug: 'the log ignores the fence of an event',
+  file: 'roles/roles.ts', text: 'if (valid !== fence) {',
+  becomes: "if (valid !== fence && entry.type !== 'event-appended') {",
+  prepare: runWith('entries-refused'), finding: /^VIOLATION .* of a deposed holder/
+}, {
+  id: 'role-consumer-fence-ignored', bug: 'all holders show their store the same fence',
+  file: 'runner/consumers.ts', text: 'await context.confirm()',
+  becomes: 'context = { ...context, fence: 1 }\n    await context.confirm()',
+  prepare: runWith('booking-late'), finding: /^VIOLATION .* ledger got event \d+ twice/
+}]
