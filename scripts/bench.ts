@@ -23,7 +23,7 @@ const aboutOf = (name: string): string =>
   (/^\/\*\*\n(.*?)\n \*\//s.exec(readFileSync(join(root, 'bench', name), 'utf8'))?.[1] ?? '').replace(/^ \* ?/gm, '  ')
 
 if (flags.includes('--help')) {
-  console.log('usage: npm run bench -- [NAME...] [--peer etcd|serf|knot] [--json] [--FLAG...]')
+  console.log('usage: npm run bench -- [NAME...] [--peer etcd|serf|knot|nats] [--json] [--FLAG...]')
   console.log(`       npm run bench -- --quick, in ten minutes:\n${QUICK_RUNS.map(run => `         ${run}`).join('\n')}`)
   for (const name of names) console.log(`\n${name.slice(0, -'.ts'.length)}\n${aboutOf(name)}`)
   process.exit(names.length === 0 ? 1 : 0)

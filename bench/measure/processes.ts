@@ -43,6 +43,12 @@ export function residentBytes (pid: number): number {
   return Number(row?.[1] ?? 0) * 1_024
 }
 
+/** The most resident memory that a process has had. */
+export function peakResidentBytes (pid: number): number {
+  const row = /^VmHWM:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
+  return Number(row?.[1] ?? 0) * 1_024
+}
+
 /** Memory that no other process shares. Processes of the same program share its executable. */
 export function unsharedBytes (pid: number): number {
   const rows = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8').matchAll(/^Private_\w+:\s+(\d+) kB/gm)
@@ -77,7 +83,8 @@ export function requireProgram (program: string, debian: string): void {
 const PEERS = {
   etcd: { program: 'etcd', debian: 'etcd-server' },
   serf: { program: 'serf', debian: 'serf' },
-  knot: { program: 'knotd', debian: 'knot' }
+  knot: { program: 'knotd', debian: 'knot' },
+  nats: { program: 'nats-server', debian: 'nats-server' }
 } as const
 
 /**
