@@ -1,6 +1,8 @@
 /**
  * Goal: what a later release adds to the log is written only when every member understands it. Method: the
  * test registers one entry type as new in 0.1.9, instead of the real additions.
+ *
+ * Own process: later files need the real additions.
  */
 import { nodeId } from '@hivemind/base'
 import t from 'tap'
