@@ -22,7 +22,7 @@ export interface Sender {
 export async function openChannel (channel: Channel, context: Context<Config>): Promise<Sender | null> {
   const { secret, config: { mail, caFile }, signal } = context
   const url = await urlIn(secret, SECRETS[channel])
-  if (url !== null) trust(caFile)
+  if (url !== null) trustStore.trust(caFile)
   if (channel === 'webhook') {
     return url === null ? null : {
       send: async message => await postJson(url, { ...message, text: inert(message.text) }, signal).then(() => []),
@@ -44,19 +44,30 @@ export type Ping = (signal: AbortSignal) => Promise<void>
 export async function openMonitor ({ secret, config }: Context<Config>): Promise<Ping | null> {
   const url = await urlIn(secret, HEARTBEAT_SECRET)
   if (url === null) return null
-  trust(config.caFile)
+  trustStore.trust(config.caFile)
   return async signal => await pingMonitor(url, signal)
 }
 
-/** Set the trusted CAs for the whole process, which is safe because the role makes no other connections. */
-function trust (caFile: string | undefined): void {
-  const own =
-    caFile === undefined
-      ? []
-      : readFileSync(caFile, 'utf8').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
-  if (own === null) throw new Error(`${caFile} contains no certificate in PEM`)
-  const known = (['bundled', 'system', 'extra'] as const).flatMap(store => getCACertificates(store))
-  setDefaultCACertificates([...known, ...own])
+/** Sets the trusted CAs for the whole process, which is safe because the role makes no other connections. */
+class TrustStore {
+  #own: string | undefined
+
+  trust (caFile: string | undefined): void {
+    const own = caFile === undefined ? [] : certificatesIn(caFile)
+    if (own.join() === this.#own) return // Node would parse hundreds of certificates again, and block meanwhile.
+    const known = (['bundled', 'system', 'extra'] as const).flatMap(store => getCACertificates(store))
+    setDefaultCACertificates([...known, ...own])
+    this.#own = own.join()
+  }
+}
+
+/** The holder and the commands share it, because Node has one list of CAs for the process. */
+const trustStore = new TrustStore()
+
+function certificatesIn (file: string): readonly string[] {
+  const found = readFileSync(file, 'utf8').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
+  if (found === null) throw new Error(`${file} contains no certificate in PEM`)
+  return found
 }
 
 /** Defuse a text for chat services, which read `<!channel>` and `@all` as mentions, and `<URL|text>` as a link. */

@@ -1,4 +1,8 @@
-/** The role in its harness, with a real web hook and a real mail server on 127.0.0.1, and a clock of the test. */
+/**
+ * The role in its harness, with a real web hook and a real mail server on 127.0.0.1, and a clock of the test.
+ *
+ * Own process: the role sets the CAs that its process trusts.
+ */
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createServer as createHttpServer } from 'node:http'
@@ -245,6 +249,7 @@ t.test('a password goes only to a mail server that is trusted, and errors name t
   t.notMatch([...plain.commands, ...secure.commands].join(), /AUTH/)
   t.match(await tried(`smtps://ann:pass@127.0.0.1:${secure.port}`, { caFile: key }), /contains no certificate/)
   t.equal(await tried(`smtps://ann:pa%23ss@127.0.0.1:${secure.port}`, { caFile: cert }), 'sent')
+  t.match(await tried(`smtps://ann:pass@127.0.0.1:${secure.port}`), /self-signed/, 'the trust ends with the setting')
   t.equal(await tried(`smtp://ann:pass@127.0.0.1:${plain.port}?requireTLS=false`), 'sent')
 })
 
