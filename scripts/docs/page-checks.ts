@@ -14,10 +14,11 @@ export type Pages = ReadonlyMap<string, string>
  * @param exists - whether the repository has a file or folder of that path
  */
 export function linkProblems (pages: Pages, exists: (path: string) => boolean): string[] {
+  const anchorsByPage = new Map([...pages].map(([path, text]) => [path, anchorsOf(text)]))
   return [...pages].flatMap(([path, text]) => localLinks(path, text).flatMap(({ link, target, anchor }) => {
     if (target.startsWith('..') || !exists(target)) return [`${path} links to ${link}, but ${target} does not exist`]
-    const page = pages.get(target)
-    if (anchor === undefined || page === undefined || anchorsOf(page).includes(anchor)) return []
+    const anchors = anchorsByPage.get(target)
+    if (anchor === undefined || anchors === undefined || anchors.includes(anchor)) return []
     return [`${path} links to ${link}, but ${target} has no such heading`]
   }))
 }
