@@ -1,5 +1,5 @@
 /** The names and tags of an application's resources. They are stored in the log, so they must never change. Pure. */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import {
   APPLICATION_TAG, APPLICATION_USERS_PREFIX,
   type ApplicationSettings, LOG_TAGS, type Match, portHostOf, routeKey, routeName,
@@ -35,7 +35,7 @@ export const TAGS = {
 const LABEL_MAX = 63
 const COPY_NAME_MAX = 40
 
-export const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
+export const sha256 = (text: string): string => hash('sha256', text)
 
 const withDigest = (name: string, of: string): string =>
   `${name.slice(0, LABEL_MAX - 9).replace(/[.-]+$/, '')}-${sha256(of).slice(0, 8)}`
