@@ -30,7 +30,12 @@ export function missingModules (root) {
 export async function installModules () {
   console.error('Installing the npm packages, among them Node 24, and building hivemind. This takes a few minutes.')
   // npm would warn that libraries need a newer Node than its own, although they run on the Node that it installs.
-  const install = () => runProgram(['npm', 'ci', '--include=dev', '--no-audit', '--no-fund', '--loglevel=error'])
-  // npm does not try again when a connection breaks in the middle of a package.
-  await install().catch(install)
+  const install = ['npm', 'ci', '--include=dev', '--no-audit', '--no-fund', '--loglevel=error']
+  try {
+    // The lock file has the hash of each package, so the registry need not confirm what npm has cached.
+    await runProgram([...install, '--prefer-offline'])
+  } catch {
+    // A cached list of versions may be too old, and npm gives up when a connection breaks in the middle of a package.
+    await runProgram(install)
+  }
 }
