@@ -4,17 +4,20 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 
 /** @typedef {{ pid: number, parent: number, group: number, hasTerminal: boolean }} ProcessEntry */
 
-/** @returns {ProcessEntry[]} none on a system without /proc */
-export function listProcesses () {
+/** @returns {number[]} none on a system without /proc */
+export function listPids () {
   const names = existsSync('/proc') ? readdirSync('/proc') : []
-  return names.filter(name => /^\d+$/.test(name)).flatMap(name => readProcess(Number(name)) ?? [])
+  return names.filter(name => /^\d+$/.test(name)).map(Number)
 }
+
+/** @returns {ProcessEntry[]} */
+export const listProcesses = () => listPids().flatMap(pid => readProcess(pid) ?? [])
 
 /**
  * @param {number} pid
  * @returns {ProcessEntry | undefined} undefined if it has ended
  */
-function readProcess (pid) {
+export function readProcess (pid) {
   try {
     const line = readFileSync(`/proc/${pid}/stat`, 'utf8')
     const [, parent, group, , terminal] = line.slice(line.lastIndexOf(')') + 2).split(' ') // See proc_pid_stat(5).

@@ -7,7 +7,7 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
-import { listProcesses, type ProcessEntry, signalProcess, withDescendants } from '../setup/processes.js'
+import { listPids, listProcesses, readProcess, signalProcess, withDescendants } from '../setup/processes.js'
 
 /** What belongs to one run of a test file. */
 export interface Owner {
@@ -52,9 +52,9 @@ const mentions = ({ paths }: Owner, text: string): boolean => paths.some(path =>
 
 /** Nothing in a container refers to the folders, but its parent conmon does. */
 function processesOf (owner: Owner): Leftover[] {
-  const all = listProcesses()
-  const own = all.filter(entry => refersTo(owner, entry)).map(({ pid }) => pid)
-  return withDescendants(own, all).map(pid => ({
+  const own = listPids().filter(pid => refersTo(owner, pid))
+  if (own.length === 0) return [] // Most files leave nothing, and the whole tree is slow to read.
+  return withDescendants(own, listProcesses()).map(pid => ({
     text: `process ${pid}: ${textOf(`/proc/${pid}/cmdline`).replaceAll('\0', ' ').trim().slice(0, 200)}`,
     remove: () => signalProcess(pid, 'SIGKILL')
   }))
@@ -64,13 +64,14 @@ function processesOf (owner: Owner): Leftover[] {
  * Most processes inherit the temporary folder as `TMPDIR`. Roles do not, but work in a folder below it, which their
  * daemons keep as `HOME`.
  */
-function refersTo (owner: Owner, { pid, hasTerminal }: ProcessEntry): boolean {
+function refersTo (owner: Owner, pid: number): boolean {
   const command = textOf(`/proc/${pid}/cmdline`)
   if (command === '') return false // A thread of the kernel, or a zombie.
   const folders = textOf(`/proc/${pid}/environ`).split('\0').filter(variable => /^(TMPDIR|HOME)=/.test(variable))
   if (folders.some(folder => mentions(owner, folder))) return true
+  const directory = attempt(() => readlinkSync(`/proc/${pid}/cwd`), '')
   // A developer may be looking at the files of a test.
-  return !hasTerminal && mentions(owner, `${attempt(() => readlinkSync(`/proc/${pid}/cwd`), '')} ${command}`)
+  return mentions(owner, `${directory} ${command}`) && readProcess(pid)?.hasTerminal === false
 }
 
 const mountsOf = (owner: Owner): Leftover[] => textOf('/proc/self/mountinfo').split('\n')

@@ -16,9 +16,12 @@ const FILE_SECONDS = 1_800
 const LAST_WORDS_MS = 10_000
 /** All tests, commands and agents share their compiled code; each new agent would compile its own otherwise. */
 const COMPILED = join(import.meta.dirname, '..', '..', '..', 'node_modules', '.cache', 'compiled')
-/** Other files need the other cores, so threads that collect garbage only wait for each other. */
 const NODE_OPTIONS = [
-  '--conditions=hivemind-src', '--single-threaded-gc', '--min-semi-space-size=32',
+  '--conditions=hivemind-src',
+  // Other files need the other cores, so threads that collect garbage only wait for each other.
+  '--single-threaded-gc', '--min-semi-space-size=32',
+  // Node strips types with WebAssembly, and optimising that code takes longer than it saves.
+  '--liftoff-only',
   `--import=${import.meta.resolve('../loader.ts')}`
 ]
 const SHARED_MAIN = join(import.meta.dirname, 'shared-main.ts')
