@@ -230,6 +230,7 @@ export class Agent {
     this.#parts.log.info({ reason }, 'agent stops')
     this.#stopping.abort()
     const running = await this.#starting?.then(() => true, () => false)
+    await this.#roles.stopConsumers()
     if (running === true) await this.#transferLeadership()
     if (await isFrozen(this.#parts.directory)) await this.#disconnect()
     await this.#close()

@@ -240,6 +240,9 @@ export class RoleLoader {
     return await (await this.#load()).inspection.examine(...args)
   }
 
+  /** Their last checkpoints must be proposed before the kernel stops taking writes. */
+  async stopConsumers (): Promise<void> { await this.#loaded?.stopConsumers() }
+
   async stop (reason: 'stopping' | 'removed'): Promise<void> {
     this.#stopping.abort()
     await (await this.#loading)?.stop(reason)

@@ -220,6 +220,10 @@ export class Roles {
     throw new HivemindError(roleErrorOf('HIVE_ROLE_DECLINED', message))
   }
 
+  async stopConsumers (): Promise<void> {
+    await Promise.all([...this.#supervisors.values()].map(supervisor => supervisor.stopConsumers()))
+  }
+
   /** @param reason - `removed` if the node is out of the cluster for good, so that every role must clean up */
   async stop (reason: 'stopping' | 'removed' = 'stopping'): Promise<void> {
     if (this.#stopped) return

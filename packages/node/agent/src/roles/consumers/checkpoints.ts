@@ -13,8 +13,7 @@ import { readPosition } from '../../history/position.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { checkpointDelayMs, retryDelayMs, type Standing } from './decisions.ts'
 
-/** An agent that stops waits for its last checkpoint, so the time is short. */
-const PROPOSAL_MS = 2_000
+const PROPOSAL_MS = 10_000
 
 export interface CheckpointStore {
   readonly read: (record: Consumer) => Promise<Checkpoint>

@@ -3,6 +3,7 @@
  * and notices a call that hangs. The supervisor loads this file only for a role that consumes.
  */
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { Index } from '@hivemind/base'
 import { type Consumer, type ConsumerSpec, consumerAt, fenceOf, type Role } from '@hivemind/control'
 import type { ConsumerCall, FromAgent, FromRole } from '@hivemind/role/protocol'
@@ -37,6 +38,9 @@ interface RunningCall {
   progressedAtMs: number
 }
 
+/** An agent that stops waits no longer for the last checkpoints, because its disk or its leader may hang. */
+const FLUSH_MS = 2_000
+
 const stallText = ({ type }: RunningCall, ms: number): string =>
   `${type} has made no progress for over ${Math.round(ms / 1_000)} s`
 
@@ -47,6 +51,7 @@ export class RoleConsumers {
   readonly #calls = new Map<string, RunningCall>()
   readonly #unsubscribe: () => void
   #terms: ConsumerTerms
+  #hasStopped = false
 
   constructor (node: NodeServices, host: ConsumerHost, terms: ConsumerTerms) {
     this.#node = node
@@ -61,6 +66,7 @@ export class RoleConsumers {
   get isBusy (): boolean { return this.#calls.size > 0 }
 
   update (terms: ConsumerTerms): void {
+    if (this.#hasStopped) return
     const { role: { consumes = [], holders }, fence } = terms
     // Under a new grant, another holder may have worked in between, so the position comes from the log again.
     const isSameGrant = holders === this.#terms.role.holders && (holders === 0 || fence === this.#terms.fence)
@@ -82,30 +88,35 @@ export class RoleConsumers {
     else call.progressedAtMs = this.#host.nowMs()
   }
 
-  /** The role's process has exited. After a crash, the event that it was applying may be to blame. */
+  /** The role's process has exited. After a crash or a stall, the event that it was applying may be to blame. */
   exited (reason: string, isCrash: boolean): void {
     const error = `the role's process has ended: ${reason}`
-    for (const call of this.#calls.values()) call.end(isCrash ? { type: 'crashed', error } : { type: 'interrupted' })
+    for (const call of this.#calls.values())
+      call.end(isCrash || this.#hasStalled(call) ? { type: 'crashed', error } : { type: 'interrupted' })
   }
 
   status (): readonly ConsumerStatus[] {
     return [...this.#deliveries].map(([name, delivery]) => {
       const call = this.#calls.get(name)
-      if (call === undefined || this.#host.nowMs() - call.progressedAtMs < STALLED_MS) return delivery.status()
+      if (call === undefined || !this.#hasStalled(call)) return delivery.status()
       const { entry } = call
       return { ...delivery.status(), state: 'stalled', entry, skipTo: entry, error: stallText(call, STALLED_MS) }
     })
   }
 
-  /** Call it when the role's process has ended for good. Never rejects. */
+  /** Deliver nothing more, and write the last checkpoints. Never rejects. */
   async stop (): Promise<void> {
+    if (this.#hasStopped) return
+    this.#hasStopped = true
     const { self, control, degraded } = this.#node
     const { role, fence } = this.#terms
     const deliveries = [...this.#deliveries.values()]
     this.#unsubscribe()
     for (const delivery of deliveries) delivery.close()
     const mayWrite = role.holders === 0 || (!degraded() && fenceOf(control(), role.id, self.id) === fence)
-    if (mayWrite) await Promise.all(deliveries.map(async delivery => await delivery.flush()))
+    if (!mayWrite) return
+    const flushed = Promise.all(deliveries.map(async delivery => await delivery.flush()))
+    await Promise.race([flushed, delay(FLUSH_MS, null, { ref: false })])
   }
 
   #addDelivery (spec: ConsumerSpec): Delivery {
@@ -130,6 +141,8 @@ export class RoleConsumers {
     this.#deliveries.set(name, delivery)
     return delivery
   }
+
+  #hasStalled ({ progressedAtMs }: RunningCall): boolean { return this.#host.nowMs() - progressedAtMs >= STALLED_MS }
 
   #recordOf (name: string): Consumer | undefined {
     return consumerAt(this.#node.control(), this.#terms.role, name, this.#node.self.id)

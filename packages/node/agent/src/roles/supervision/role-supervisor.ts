@@ -195,8 +195,10 @@ export class RoleSupervisor {
     this.#reconcile()
     if (this.#process === null) this.#onStopped?.()
     await stopped
-    await this.#consumers.stop()
+    await this.stopConsumers()
   }
+
+  async stopConsumers (): Promise<void> { await this.#consumers.stop() }
 
   /**
    * Send a request to the role.
