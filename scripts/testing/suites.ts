@@ -40,7 +40,7 @@ const COMPUTING: readonly string[] = [
   ...inPackage('sim', 'simulations determinism swim partial-partitions'),
   ...inPackage('wal', `damage/bit-flips-active damage/bit-flips-sealed damage/truncated-file crashes/crash
     model.property crashes/commit-after-truncation throughput crashes/torn-vote`),
-  ...inPackage('agent', 'http/malformed-requests history/search-index'),
+  ...inPackage('agent', 'http/malformed-requests history/search-index roles/consumers/delivery.property'),
   ...inPackage('compose', 'syntax.property'),
   ...inPackage('control', 'limits roles/tasks.property exactly-once.property malformed-entries.property'),
   ...inPackage('feed', 'forged-messages.property convergence.property'),
@@ -61,7 +61,7 @@ const WAITING: readonly string[] = [
     'agent',
     `roles/roles roles/footprint/programs roles/role-sdk roles/requests/writes roles/footprint/cleanup roles/account
     roles/supervision/last-good-settings roles/supervision/process-limits roles/supervision/role-sleep
-    processes/processes replication/log-client http/exactly-once`),
+    processes/processes replication/log-client http/exactly-once roles/consumers/supervision`),
   ...inPackage('net', `contract-noise contract-tls connections/admission-gate connections/keepalive
     connections/redundant-connections connections/bulk-connections`),
   ...inPackage('role', 'scaffold'),
