@@ -1,0 +1,89 @@
+/**
+ * Goal: consumers follow their role through moves, updates and restarts, and `role seek` moves them on and back.
+ * Method: a voter and a plain member, with a role that books into files, under another account if the test runs as
+ * root.
+ */
+import { chmodSync } from 'node:fs'
+import t from 'tap'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { Ledger, order, stopAgent, typeAt } from './ledger.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+chmodSync(fleet.directory, 0o755)
+const ledger = new Ledger(fleet.directory, 'ledger')
+const type = (line: string, node = 'a') => typeAt(fleet, node, line)
+const enable = `role enable ${ledger.source}${process.getuid?.() === 0 ? ' --user nobody' : ''}`
+
+await fleet.init('a')
+await fleet.join('b', 'a')
+
+t.test('a consumer gets the events of its types from its start on', async t => {
+  await order(fleet, 'a', 0)
+  expectOk(await type(`${enable} --on b`))
+  await fleet.agent('a').client.log.append({ type: 'shop.other', payload: 99 })
+  await order(fleet, 'a', 1, 2)
+  t.same(await ledger.through(2), [1, 2])
+})
+
+t.test('the next holder goes on from the checkpoint that a plain member has written', async t => {
+  await ledger.through(2, 'copies')
+  await stopAgent(fleet, 'b')
+  await order(fleet, 'a', 3)
+  expectOk(await type('role update ledger --on a --yes'))
+  t.same(await ledger.through(3), [1, 2, 3])
+  t.same(await ledger.through(3, 'copies'), [1, 2, 3])
+})
+
+t.test('an invalid payload stops only its consumer, until an admin skips it', async t => {
+  const invalid = await order(fleet, 'a', 4, 'five')
+  await order(fleet, 'a', 6)
+  await ledger.through(6, 'copies')
+  const stopped = await until('the stop', async () => {
+    const { item } = await fleet.agent('a').client.call('role-show', { params: { name: 'ledger' } })
+    return item.here?.consumers?.find(({ state }) => state === 'invalid')
+  })
+  t.match(stopped, { name: 'orders', entry: invalid })
+  t.match(await type('role seek ledger orders --to next'), { code: 0, stdout: `from entry ${invalid + 1} on a` })
+  t.same(await ledger.through(6), [1, 2, 3, 4, 6])
+})
+
+t.test('an update can remove the last consumer, and a rollback misses no event', async t => {
+  ledger.write('1.1.0', '')
+  expectOk(await type(`role update ledger ${ledger.source}`))
+  t.match(await type('role seek ledger orders --to end'), { code: 5, stderr: 'HIVE_CONSUMER_UNKNOWN' })
+  await order(fleet, 'a', 7)
+  expectOk(await type('role update ledger --rollback'))
+  t.same(await ledger.through(7), [1, 2, 3, 4, 6, 7])
+})
+
+t.test('a consumer with a store replays events only after that is reset', async t => {
+  const from = await order(fleet, 'a', 8)
+  await ledger.through(8)
+  t.match(await type(`role seek ledger orders --to ${from}`), { code: 6, stderr: 'reset it first' })
+  t.same(ledger.store().numbers, [1, 2, 3, 4, 6, 7, 8])
+  ledger.reset()
+  expectOk(await type(`role seek ledger orders --to ${from}`))
+  t.same(await ledger.through(8), [8])
+})
+
+t.test('a move that makes no sense is refused', async t => {
+  for (const [words, code, stderr] of [
+    ['orders --to next', 6, 'no single entry holds it up'], ['orders --to 99999', 6, 'beyond the end'],
+    ['copies --to stored', 6, 'no function resume'], ['orders --to 1.5', 2, '--to needs'],
+    ['orders --to end --node b', 2, 'b does not hold']
+  ] as const) t.match(await type(`role seek ledger ${words}`), { code, stderr }, words)
+})
+
+t.test('a role for every node keeps its position on the node', async t => {
+  const local = new Ledger(fleet.directory, 'local', 'every')
+  expectOk(await type(`role enable ${local.source} --on b --detach`))
+  await order(fleet, 'a', 9)
+  await fleet.start('b')
+  t.same(await local.through(9, 'copies'), [9], 'it starts where the node got the role, although that was down')
+  t.match(await type('role seek local copies --to end', 'b'), { stderr: 'HIVE_WRITE_DENIED' })
+  await stopAgent(fleet, 'b')
+  await order(fleet, 'a', 10)
+  await fleet.start('b')
+  t.same(await local.through(10, 'copies'), [9, 10])
+})

@@ -1,0 +1,39 @@
+/**
+ * Goal: no role with consumers is enabled while a member runs 0.1.5. Method: that release leads a real cluster, and the
+ * role is sent through either member, also with a copy of today's SDK.
+ */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { Ledger, order, stopAgent, typeAt } from '../consumers/ledger.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { oldRelease, RELEASES } from '../support/old-release.ts'
+
+const SDK = new URL('../../packages/sdk/role/dist/index.js', import.meta.url).href
+const old = oldRelease(RELEASES['0.1.5'])
+const skip = old === null && 'the history does not contain the commit'
+
+t.test('consumers are refused through every member, until the last one has left 0.1.5', { skip }, async t => {
+  const fleet = new Fleet({}, name => name === 'a' && old !== null ? { hivemind: old.hivemind } : {})
+  t.teardown(async () => await fleet.stop())
+  await fleet.voters(2)
+  t.equal((await fleet.leader()).name, 'a')
+  const ledger = new Ledger(fleet.directory, 'ledger')
+  const enableAt = (node: string) => typeAt(fleet, node, `role enable ${ledger.source}`)
+  t.match((await enableAt('b')).stderr, /HIVE_UPGRADE_PENDING.*consumes events/)
+  t.match((await enableAt('a')).stderr, /HIVE_ROLE_MANIFEST.*consumes/)
+  const file = join(ledger.source, 'index.ts')
+  writeFileSync(file, readFileSync(file, 'utf8').replace('@hivemind/role', SDK))
+  t.match((await enableAt('a')).stderr, /HIVE_ROLE_ENDED.*invalid message/)
+  const { client } = fleet.agent('b')
+  await t.rejects(client.call('role-show', { params: { name: 'ledger' } }), { code: 'HIVE_NOT_FOUND' })
+
+  await stopAgent(fleet, 'a')
+  await fleet.start('a')
+  await until('the new version of a', async () =>
+    (await client.call('member-list')).items.every(({ version }) => version !== '0.1.5'))
+  ledger.write('1.0.0')
+  expectOk(await enableAt('b'))
+  await order(fleet, 'b', 1)
+  t.same(await ledger.through(1), [1])
+})
