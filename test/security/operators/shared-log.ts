@@ -53,15 +53,22 @@ export class SharedLog extends PlacedModel {
     return problem
   }
 
+  protected get stateForAsks (): Parameters<Harness['apply']>[0] {
+    return { resources: this.log.rows, members: this.view.members }
+  }
+
   async ask (name: string, input: object, caller: Caller = ADMIN): Promise<unknown> {
     const role: Harness = name.startsWith('app-') ? this.#deployer : this.#placement
-    role.apply({ resources: this.log.rows, members: this.view.members })
+    role.apply(this.stateForAsks)
     const answer = await role.ask(name, input, caller)
     // A command with progress does its work while that is read.
     if (Symbol.asyncIterator in Object(answer)) await Readable.from(answer as AsyncIterable<unknown>).toArray()
     for (const row of this.log.rows) if (!role.resources.some(({ id }) => id === row.id)) this.log.remove(row)
-    for (const { id, ...row } of role.resources)
-      if (!isDeepStrictEqual(this.log.get(id), { id, ...row })) this.plant(row)
+    for (const { id, ...row } of role.resources) {
+      if (isDeepStrictEqual(this.log.get(id), { id, ...row })) continue
+      // A replacement keeps its ID, by which `--undo` finds its disk.
+      this.plant('replaces' in row.definition ? { id, ...row } : row)
+    }
     return answer
   }
 

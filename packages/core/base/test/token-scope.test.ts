@@ -32,3 +32,9 @@ t.test('a pattern has at most one star, in its first label', async t => {
     'pr-*.a'
   ])
 })
+
+t.test('the copy that tests a backup needs a scope for its source and for its own name', async t => {
+  const scopes = [['shop-*'], ['*-verify-*'], ['shop'], ['shop*'], ['shop', 'shop-*']]
+  t.strictSame(scopes.filter(apps => coversApp({ apps }, 'shop-verify-f8aff0')), [['shop*'], ['shop', 'shop-*']])
+  for (const name of ['shop-verify-emails', 'shop-verify-f8aff01']) t.ok(coversApp(scopeOf('shop-*'), name))
+})

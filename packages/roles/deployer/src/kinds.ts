@@ -5,8 +5,9 @@
  * names a *revision* of each service, and shares it with other releases for as long as that service does not change. A
  * *run* is one execution of a scheduled job or of `app run`.
  */
-import {type DefinitionOf, defineKind, type Kind,
-  RELEASE_SNAPSHOT, RUN_STATES, serviceSpec, shadowOrder, VARIABLES_KIND, variableNames
+import {
+  type DefinitionOf, defineKind, type Kind, RELEASE_KINDS, RELEASE_SNAPSHOT, RUN_STATES, serviceSpec, shadowOrder,
+  VARIABLES_KIND, variableNames
 } from '@hivemind/contracts'
 import * as z from 'zod'
 
@@ -79,7 +80,7 @@ export type PastRelease = z.output<typeof pastRelease>
  * An application. The planner writes `serving`, `scheduledSince`, `rollout`, `ceded` and, after a shadow, `scale`.
  * People's orders write the other fields, each order in one write.
  */
-export const APP = defineKind('hivemind-app', {
+export const APP = defineKind(RELEASE_KINDS.app, {
   version: count('Number of the last order. One that was planned before it is refused.'),
   wanted: count('Number of the newest release. It only grows: going back is a new release.'),
   serving: count('Number of the last release that has passed; 0 for none.'),
@@ -114,7 +115,7 @@ const secretUse = z.object({
 export type SecretUse = z.output<typeof secretUse>
 
 /** A release is never changed after it was written. */
-export const RELEASE = defineKind('hivemind-release', {
+export const RELEASE = defineKind(RELEASE_KINDS.release, {
   app,
   number: count('Counts the releases of the application.'),
   origin: z.enum(['apply', 'rollback', 'restart', 'restore', 'env']).describe('The command that made it.'),
@@ -139,7 +140,7 @@ export const RELEASE = defineKind('hivemind-release', {
 export type Release = DefinitionOf<typeof RELEASE>
 
 /** A revision is never changed either. */
-export const REVISION = defineKind('hivemind-revision', {
+export const REVISION = defineKind(RELEASE_KINDS.revision, {
   app,
   service: z.string().describe('Name of its service.'),
   number: count('That of the release that brought it.'),

@@ -7,6 +7,7 @@ export {
 } from '@hivemind/base'
 export * from './address-range.ts'
 export * from './applications/application.ts'
+export * from './applications/image-users.ts'
 export * from './applications/job.ts'
 export * from './applications/logs.ts'
 export * from './applications/names.ts'

@@ -43,11 +43,21 @@ function matches (pattern: string, name: string): boolean {
 }
 
 /**
+ * The names that a token must cover to reach an application. A copy that hivemind makes for itself has its owner in its
+ * name, because its logs and problems outlive every resource. The clone `APP.shadow-3` counts as `APP`. The copy
+ * `APP-verify-f8aff0` needs its own name too, since a person could choose that name for an unrelated application.
+ */
+function ownersOf (app: string): readonly string[] {
+  const name = app.replace(/\.shadow-\d+$/, '')
+  return [name, name.replace(/-verify-[0-9a-f]{6}$/, '')]
+}
+
+/**
  * @param scope - undefined for a caller who is not limited by one
- * @param app - undefined for something that belongs to no application. A clone, `APP.shadow-3`, counts as `APP`.
+ * @param app - undefined for something that belongs to no application
  */
 export const coversApp = (scope: Pick<TokenScope, 'apps'> | undefined, app: string | undefined): boolean =>
-  scope === undefined || (!!app && scope.apps.some(pattern => matches(pattern, app.replace(/\.shadow-\d+$/, ''))))
+  scope === undefined || (!!app && ownersOf(app).every(owner => scope.apps.some(pattern => matches(pattern, owner))))
 
 export const coversHost = ({ hosts }: TokenScope, host: string): boolean =>
   hosts.some(pattern => matches(pattern, host))

@@ -18,6 +18,7 @@ import * as dataLoss from './data-loss.ts'
 import * as interruptions from './interruptions.ts'
 import * as network from './network.ts'
 import * as notes from './notes.ts'
+import * as owners from './owners.ts'
 import * as restores from './restores.ts'
 import * as rights from './rights.ts'
 import * as services from './services.ts'
@@ -34,6 +35,7 @@ export const CHECKS: readonly Check[] = [
   { run: ofRelease(rights.adminOnlyRoutes), shownTo: 'anybody' },
   { run: ofRelease(rights.systemJournalTags), shownTo: 'anybody' },
   { run: ofRestore(rights.adminOnlyBackup), shownTo: 'anybody' },
+  { run: ofRestore(owners.adminOnlyKeptDisks), shownTo: 'anybody' },
   { run: ofRefresh(rights.adminOnlySource), shownTo: 'anybody' },
   { run: ofRun(rights.networksOutsideToken), shownTo: 'anybody' },
 
@@ -107,6 +109,9 @@ export const CHECKS: readonly Check[] = [
   // These orders name the users that they bring.
   { run: ofNewRelease(access.returningUsers), shownTo: 'may-change', except: ['apply', 'env'] },
   { run: ofRestore(access.backupWithOtherRights), shownTo: 'anybody' },
+  { run: ofRestore(owners.keptDisksWithOtherRights), shownTo: 'may-change' },
+  { run: ofRelease(owners.readersOfNewCopy), shownTo: 'may-change' },
+  { run: ofRefresh(owners.readersOfRefreshedCopy), shownTo: 'may-change' },
   { run: ofRefresh(copies.reachOfData), shownTo: 'anybody' },
   { run: ofRefresh(copies.sourceWithOtherRights), shownTo: 'anybody' },
 

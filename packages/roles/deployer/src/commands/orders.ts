@@ -25,11 +25,15 @@ const chosen = named.extend({ services: z.array(applicationName).max(servicesMax
 const counts = z.record(applicationName, z.int().min(0).max(replicasMax))
   .refine(given => Object.keys(given).length <= servicesMax, `expected at most ${servicesMax} services`)
 
+const sourceAndCopy = ({ name, as }: z.output<typeof restoreRequest>): string =>
+  as === undefined ? name : `${name} as ${as}`
+
 export function orderAsks (queue: OrderQueue): Readonly<Record<string, Ask<unknown, RoleState>>> {
   // Whether an order needs an admin depends on the application, so `state/rights.ts` decides that.
   const order = <Schema extends z.ZodType>(
     schema: Schema, nameIn: (input: z.output<Schema>) => string,
-    answer: (input: z.output<Schema>, context: OrderContext, now: number) => Promise<Plan>, grant?: ScopeGrant
+    answer: (input: z.output<Schema>, context: OrderContext, now: number) => Promise<Plan>,
+    { grant, audit = nameIn }: { readonly grant?: ScopeGrant, readonly audit?: typeof nameIn } = {}
   ): Ask<unknown, RoleState> =>
     defineAsk(
       schema,
@@ -38,7 +42,7 @@ export function orderAsks (queue: OrderQueue): Readonly<Record<string, Ask<unkno
         context.announce(...announcementsOf(plan))
         return plan
       },
-      { needs: 'operator', dryRun: true, audit: nameIn, scoped: { app: nameIn, ...grant && { grant } } }
+      { needs: 'operator', dryRun: true, audit, scoped: { app: nameIn, ...grant && { grant } } }
     )
   const name = (input: { readonly name: string }): string => input.name
   return {
@@ -48,7 +52,7 @@ export function orderAsks (queue: OrderQueue): Readonly<Record<string, Ask<unkno
     'app-stop': order(chosen, name, stop),
     'app-start': order(chosen.extend({ force: z.boolean().default(false) }), name, start),
     'app-scale': order(named.extend({ replicas: counts }), name, scale),
-    'app-restore': order(restoreRequest, name, restore, 'restores'),
+    'app-restore': order(restoreRequest, name, restore, { grant: 'restores', audit: sourceAndCopy }),
     'app-env-set': order(envSetRequest, name, setVariables),
     'app-env-unset': order(envUnsetRequest, name, unsetVariables),
     'app-promote': order(named, name, promote),

@@ -4,17 +4,13 @@
  */
 import type { ServiceSpec } from '@hivemind/contracts'
 import { coversApp, type TokenScope } from '@hivemind/role'
-import * as z from 'zod'
 import { listed, someOf } from '../lists.ts'
 import { type NamedSpec, ownValue } from '../state/applications.ts'
 import { runningReleases } from '../state/history.ts'
 import { networkName } from '../state/names.ts'
 import { adminReasons } from '../state/rights.ts'
 import type { Snapshot } from '../state/snapshot.ts'
-
-export const TOKEN_KIND = 'access-token'
-
-const deployerToken = z.object({ expiresAt: z.number(), scope: z.object({ apps: z.array(z.string()) }) })
+import { validDeployerTokens } from './scope/tokens.ts'
 
 type Network = ServiceSpec['networks'][number]
 
@@ -129,11 +125,9 @@ export class SharedNetworks {
 
   /** The tokens that an order locks out, in lines that complete "this ...". A deployer does not learn their names. */
   lockouts (services: readonly NamedSpec[], now: number): string[] {
-    const lost = this.#cluster.view.resources.flatMap(({ kind, name, definition }) => {
-      const token = kind === TOKEN_KIND ? deployerToken.safeParse(definition).data : undefined
-      if (token === undefined || token.expiresAt <= now) return []
-      const before = this.closedTo(token.scope)
-      return [...this.closedTo(token.scope, services)].filter(app => !before.has(app)).map(app => ({ app, name }))
+    const lost = validDeployerTokens(this.#cluster.view, now).flatMap(({ name, scope }) => {
+      const before = this.closedTo(scope)
+      return [...this.closedTo(scope, services)].filter(app => !before.has(app)).map(app => ({ app, name }))
     })
     return [...Map.groupBy(lost, ({ app }) => app)].filter(([app]) => this.#covers(app)).map(([app, tokens]) =>
       `closes ${app} to the deployer tokens that do not cover every application in its networks` +

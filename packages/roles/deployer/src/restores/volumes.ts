@@ -46,6 +46,8 @@ type Service = Pick<ServiceVersion, 'name' | 'spec'>
 export interface NewVolume {
   readonly draft: ReplacementDraft
   readonly backup?: Backup | undefined
+  /** For `--undo`: the present volume, which records the owner of its kept disk. */
+  readonly undone?: ResourceRow
   readonly shown: RestorePlan['restore']['volumes'][number]
 }
 
@@ -203,8 +205,9 @@ export class AppVolumes {
     const keepersOf = (id: string): string[] => this.#cluster.view.members.map(member => member.id)
       .filter(parent => diskReportOf({ id, parent }, this.#cluster)?.kept !== undefined)
     return {
-      volumes: chosen.map(({ name, row }) =>
-        ({ draft: undoDraft(row, volumeLike(row), { ...terms, keepersOf }), shown: { name, from: 'kept disk' } }))
+      volumes: chosen.map(({ name, row }) => ({
+        draft: undoDraft(row, volumeLike(row), { ...terms, keepersOf }), undone: row, shown: { name, from: 'kept disk' }
+      }))
     }
   }
 }

@@ -1,6 +1,7 @@
 /** Goal: `--replace` overwrites only a copy of its source, tells who gets at the data, and gives nobody more rights. */
 import { BACKUP_RECORD, GUEST_TOPICS, ROUTE, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
+import { role } from '../../src/index.ts'
 import { APP } from '../../src/kinds.ts'
 import { ADMIN, changesIn, Deployer, imageOf, OPERATOR, type Services } from '../deployer.ts'
 
@@ -136,4 +137,25 @@ t.test('a refresh tells the size of what it keeps, and how to free what earlier 
     feeds: [{ topic: GUEST_TOPICS.guests, origin: 'a', boot: 1, seq: 1, at: 0, facts }]
   })
   t.match(await warnings(), /staging_data has 2 kept disks .* about 4.0 GiB.*hivemind volume discard ID.*: V1, V2$/)
+})
+
+t.test('a copy names the tokens that gain its data, and a temporary one lets none gain it', async t => {
+  const deployer = await copied()
+  for (const [name, apps, lifeMs] of [['ci', 'st*', 1], ['both', 's*', 1], ['other', 'x', 1], ['old', 'st*', 0]] as const)
+    deployer.put('access-token', name, { expiresAt: deployer.nowMs + lifeMs, scope: { apps: [apps] } })
+  const warnings = async (input: Record<string, unknown>, caller: object = ADMIN) =>
+    (await deployer.order('restore', input, { ...caller, dryRun: true })).warnings?.filter(text => /token/.test(text))
+  const line = 'deployer tokens that do not cover shop can read its data and secrets in'
+  t.strictSame(await warnings({ as: 'store' }), [`${line} store: ci`])
+  t.strictSame(await warnings(REFRESH), [`${line} staging: ci`])
+  t.strictSame(await warnings({ as: 'copy' }), [])
+  const scope = { apps: ['s*'], hosts: [], grants: ['restores'], memoryMiB: 8_192, diskMiB: 100_000 }
+  t.strictSame(await warnings(REFRESH, { asker: { permission: 'deployer', scope } }), [`${line} staging`])
+  await t.rejects(deployer.order('restore', { as: 'store', temporary: true }), /store: ci. Test the backup under/)
+})
+
+t.test('the audit record of a restore names the copy', async t => {
+  const { audit } = role.asks['app-restore'] ?? {}
+  const subjectOf = (input: object) => audit && audit(input as never, { view: undefined as never })
+  t.strictSame([{ name: 'shop' }, { name: 'shop', as: 'staging' }].map(subjectOf), ['shop', 'shop as staging'])
 })

@@ -3,7 +3,9 @@
  * resources, except that the deployer creates and removes its replicas. See docs/how-to/vms.md.
  */
 import { POWER_SECRETS } from '@hivemind/clouds'
-import { BACKUP_RECORD, BACKUP_REPOSITORY, MACHINE, RELEASE_SNAPSHOT, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
+import {
+  BACKUP_RECORD, BACKUP_REPOSITORY, MACHINE, RELEASE_KINDS, RELEASE_SNAPSHOT, REPLICA_SECRET_FIELD
+} from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
 import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
 import { FENCE, FENCE_KIND, fenceSchema } from '../shared/fence.ts'
@@ -58,7 +60,8 @@ export const role = defineRole({
   watches: {
     members: true,
     resources: [
-      ...KINDS, MACHINE.name, BACKUP_RECORD.name, BACKUP_REPOSITORY.name, RELEASE_SNAPSHOT.name, ...ACCESS_KINDS
+      ...KINDS, MACHINE.name, BACKUP_RECORD.name, BACKUP_REPOSITORY.name, RELEASE_SNAPSHOT.name, ...ACCESS_KINDS,
+      ...Object.values(RELEASE_KINDS)
     ],
     feeds: [GUESTS, HYPERVISORS]
   },

@@ -2,6 +2,8 @@
  * The tags that keep operators away from what an admin-only application uses. Operators choose names and may write the
  * tag `hivemind-app`, so neither proves anything. Only roles and admins can write these two. Pure.
  */
+import { typedNameOf } from '../life-cycle/names.ts'
+import { type GuestRow, replacedIn } from './replacement.ts'
 import { APPLICATION_TAG } from './replica.ts'
 
 type Tags = Readonly<Record<string, string>>
@@ -35,3 +37,17 @@ export const handedTo = (app: string): Tags => ({ [APPLICATION_TAG]: app, [HANDE
 
 export const isHandedOver = ({ tags }: Tagged): boolean =>
   tags[HANDED_OVER_TAG] !== undefined && tags[HANDED_OVER_TAG] === tags[APPLICATION_TAG]
+
+/**
+ * Whether the disks to which `--undo` returns are admin-only. They keep the owner that they had when they were
+ * replaced. If none was recorded, they have that of the resource in their place.
+ */
+export const needsAdminToUndo = (row: GuestRow): boolean => replacedIn(row)?.last?.isAdminOnly ?? isMarked(row)
+
+/** What an admin must know before `--undo` gives the kept disks to a resource with another owner. */
+export function keptDiskWarnings (row: GuestRow): string[] {
+  if (needsAdminToUndo(row) === isMarked(row)) return []
+  const { name } = typedNameOf(row.name)
+  if (isMarked(row)) return [`${name} is admin-only, but operators could write its earlier data`]
+  return [`the earlier data of ${name} is admin-only, and operators will be able to read it`]
+}

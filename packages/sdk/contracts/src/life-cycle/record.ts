@@ -53,7 +53,11 @@ export const replacedField = z.object({
   /** By ID: when a predecessor was replaced while its node was away, so that nobody could stop its writers. */
   abandonedAt: z.record(z.string(), z.int().min(0).max(8e15)).optional(),
   /** What `--undo` needs to find the disks of the last predecessor; absent if that had none. */
-  last: z.object({ id: z.string(), node: z.string(), fields }).optional()
+  last: z.object({
+    id: z.string(), node: z.string(), fields,
+    /** Whether it was admin-only when it was replaced. Release 0.1.5 neither writes nor reads this. */
+    isAdminOnly: z.boolean().optional()
+  }).optional()
 })
 export type Replaced = z.output<typeof replacedField>
 

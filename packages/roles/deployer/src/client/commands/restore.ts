@@ -127,6 +127,7 @@ const VERIFY_WAIT_MS = 86_400_000
 export async function verifyApplication (context: Context, given: string): Promise<ExitCode> {
   const name = applicationNameOf(given)
   const { output } = context
+  // By this suffix, `coversApp` closes the copy to the tokens that do not cover its source.
   const suffix = `-verify-${randomBytes(3).toString('hex')}`
   const as = name.slice(0, APPLICATION_LIMITS.nameLengthMax - suffix.length) + suffix
   const request: RestoreRequest = { name, as, temporary: true }

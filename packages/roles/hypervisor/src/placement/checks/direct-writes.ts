@@ -6,7 +6,7 @@ import { containersOf } from '../cluster/groups.ts'
 import type { PlacementView } from '../view.ts'
 import { adminOnlyProblem, closedProblem } from './admin-only.ts'
 import { applicationProblem, ownedVolumeProblem } from './applications.ts'
-import { imageInUseProblem } from './images.ts'
+import { imageRemovalProblem, neededImageProblem } from './images.ts'
 import { guestsIn } from './networks.ts'
 import { resourceProblem } from './resources.ts'
 
@@ -15,13 +15,14 @@ export function directWriteProblem (
   row: ResourceRow, view: PlacementView, { isAdmin, isRemoval }: ResourceWrite
 ): string | null {
   if (isRemoval === true) return ownedVolumeProblem(row, view) ?? inUseProblem(row, view) ?? closedProblem(row, view)
-  return resourceProblem(row, view) ?? applicationProblem(row, view) ??
-    (isAdmin === true ? null : ownedVolumeProblem(row, view) ?? adminOnlyProblem(row, view))
+  const problem = resourceProblem(row, view) ?? applicationProblem(row, view)
+  if (problem !== null || isAdmin === true) return problem
+  return ownedVolumeProblem(row, view) ?? adminOnlyProblem(row, view) ?? neededImageProblem(row, view)
 }
 
 /** Guests name their images, networks and volumes, so whatever took the name of a removed one would become theirs. */
 function inUseProblem ({ id, kind, name }: ResourceRow, view: PlacementView): string | null {
-  if (kind === IMAGE_KIND) return imageInUseProblem(name, view)
+  if (kind === IMAGE_KIND) return imageRemovalProblem(name, view)
   const [network, vm] = [view.networks.find(one => one.id === id), view.vms.get(id)]
   const [user] = [
     ...network === undefined ? [] : guestsIn(network, view),

@@ -1,4 +1,5 @@
 /** Checks a change of an image, and the image that a guest is to get. Each returns the problem, or null. Pure. */
+import { usersOfImage } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { readImage } from '../../shared/image.ts'
 import { type Declared, declared, isQemuMachine } from '../../shared/vm.ts'
@@ -18,10 +19,31 @@ export function guestsOf (name: string, { vms, images }: ImageView): readonly st
 }
 
 /** @returns null when no guest uses the image */
-export function imageInUseProblem (name: string, view: ImageView): string | null {
+function imageInUseProblem (name: string, view: ImageView): string | null {
   const guests = guestsOf(name, view)
   const some = guests.slice(0, 5).join(', ') + (guests.length > 5 ? ' and others' : '')
   return guests.length === 0 ? null : `the image ${name} is used by ${some}`
+}
+
+/** An application needs its images even while it has no guest. */
+export function imageRemovalProblem (name: string, view: PlacementView): string | null {
+  const [user] = usersOfImage(name, [...view.rows.values()])
+  if (user === undefined) return imageInUseProblem(name, view)
+  return imageInUseProblem(name, view) ??
+    `the application ${user.app} needs the image ${name} to start; first apply another image, or remove ${user.app}`
+}
+
+/**
+ * Why an operator may not change an image that an application needs. Another name removes it. After new content, the
+ * application must be applied again, which an operator cannot do for an admin-only one.
+ */
+export function neededImageProblem ({ id, name, definition }: Checked, view: PlacementView): string | null {
+  const before = view.images.find(one => one.id === id)
+  if (before === undefined) return null
+  if (before.name !== name) return imageRemovalProblem(before.name, view)
+  if (before.sha256 === definition['sha256']) return null
+  const isClosed = usersOfImage(name, [...view.rows.values()]).some(({ isAdminOnly }) => isAdminOnly)
+  return isClosed ? `an admin-only application needs the image ${name}: give the new one another name` : null
 }
 
 /** The disk of a guest stores only its differences from the image, so an image in use keeps its content and name. */

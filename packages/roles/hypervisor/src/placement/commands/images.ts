@@ -5,7 +5,7 @@ import { coversApp, defineAsk, notFound } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import { coversImage, IMAGE_KIND, type Image, imageFields, receiptOf } from '../../shared/image.ts'
-import { guestsOf, imageChangeProblem, imageInUseProblem } from '../checks/images.ts'
+import { guestsOf, imageChangeProblem, imageRemovalProblem, neededImageProblem } from '../checks/images.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'
 import { type Asks, type Commands, refuse, WRITE_ONE } from './asks.ts'
 
@@ -74,6 +74,7 @@ export const imageAsks: Asks = {
       await resources.create(IMAGE_KIND, name, { definition })
     } else {
       refuse(imageChangeProblem({ id: present.id, name, definition }, context.view))
+      if (!context.caller.isAdmin) refuse(neededImageProblem({ id: present.id, name, definition }, context.view))
       const row = rows.get(present.id)
       if (row !== undefined) await resources.change(row, { definition })
     }
@@ -91,7 +92,7 @@ export const imageAsks: Asks = {
   'image-remove': defineAsk(z.strictObject({ name }), async ({ name }, context) => {
     await context.refresh()
     const { id } = find(name, context.view)
-    refuse(imageInUseProblem(name, context.view))
+    refuse(imageRemovalProblem(name, context.view))
     const row = context.view.rows.get(id)
     if (row !== undefined) await context.resources.remove(row)
     return { name, state: 'removed' }
@@ -105,7 +106,7 @@ export const imageCommands: Commands = {
   },
   'image show': { about: 'Show an image.', arguments: ['name'], examples: ['hivemind image show debian-12'] },
   'image remove': {
-    about: 'Remove an image that no guest uses.', arguments: ['name'], columns: ['name', 'state'],
+    about: 'Remove an image that no guest or application uses.', arguments: ['name'], columns: ['name', 'state'],
     examples: ['hivemind image remove debian-12']
   }
 }

@@ -12,8 +12,8 @@
  */
 
 import {
-  advanceSet, allowExpiry, assignNode, completeDisks, dropMove, endSuspension, expiresWith, hasDisks, isMoving,
-  isSuspended, leaveSet, lifeOf, matchesInstallation, moveOf, NO_RESTORE, type Replaced, type Replacement,
+  advanceSet, allowExpiry, assignNode, completeDisks, dropMove, endSuspension, expiresWith, hasDisks, isMarked,
+  isMoving, isSuspended, leaveSet, lifeOf, matchesInstallation, moveOf, NO_RESTORE, type Replaced, type Replacement,
   rulesDuring, saveDisks, suspendGuest, takeOver, unassignNode, vmKeys, volumeStateOf, wasAdopted, wasCompleted,
   wasEverCompleted, wasEverPlaced
 } from '@hivemind/contracts'
@@ -289,8 +289,9 @@ function withPredecessor (replaced: Replaced, old: Vm, own: string, abandonedAt:
   const times = Object.entries({
     ...old.replaced?.abandonedAt, ...replaced.abandonedAt, ...abandonedAt !== null && { [old.id]: abandonedAt }
   }).filter(([id]) => ids.includes(id))
+  const last = { id: old.id, node: old.parent, fields, isAdminOnly: isMarked(old) }
   return {
-    ...hasDisks(old) && { last: { id: old.id, node: old.parent, fields } }, ...replaced, ids,
+    ...hasDisks(old) && { last }, ...replaced, ids,
     ...times.length > 0 && { abandonedAt: Object.fromEntries(times) }
   }
 }

@@ -11,6 +11,8 @@ import {
   chooseBackup,
   expectPermitted,
   hasOtherSource,
+  keptDiskWarnings,
+  needsAdminToUndo,
   newerDataWarnings,
   partIn,
   type ReplacementDraft,
@@ -114,21 +116,25 @@ async function * cancel (names: readonly string[], { view, resources, caller }: 
 }
 
 /** Return to the disks that the last restore has replaced. Resources that were restored together return together. */
-function undo (names: readonly string[], context: PlacementAskContext): Messages {
+async function * undo (names: readonly string[], context: PlacementAskContext): Messages {
   const { view, caller: { isAdmin } } = context
   const sets = names.map(name => findVm(name, view).replaced?.set)
   const all = [...view.vms.values()].filter(
     ({ name, replaced }) => names.includes(name) || (replaced?.last !== undefined && sets.includes(replaced.set))
   )
   checkTargets(all.map(({ name }) => name), context)
+  const rows = rowsOf(all, view)
+  const closed = isAdmin ? undefined : rows.find(needsAdminToUndo)
+  if (closed !== undefined) throw refusal(`the earlier data of ${closed.name} is admin-only, so only an admin returns to it`)
   const keepersOf = (id: string): string[] =>
     allKept(view).filter(kept => kept.id === id && kept.host.reachable).map(({ host }) => host.id)
   const set = newSetId()
-  const drafts = rowsOf(all, view).map(row => {
+  const drafts = rows.map(row => {
     const vm = expectVm(row)
     return undoDraft(row, isVolume(vm) ? volumeLike(row) : guestLike(vm), { keepersOf, isAdmin, set })
   })
-  return orderReplacements(drafts, set, context)
+  for (const warning of rows.flatMap(keptDiskWarnings)) yield { message: `warning: ${warning}` }
+  yield * orderReplacements(drafts, set, context)
 }
 
 async function * restoreVolumes (request: z.output<typeof volumeRequest>, context: PlacementAskContext): Messages {

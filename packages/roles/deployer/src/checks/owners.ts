@@ -1,0 +1,42 @@
+/** Checks data that passes from its owner to somebody else: into a copy, or back from a kept disk. Pure. */
+
+import { type Consequence, keptDiskWarnings, needsAdminToUndo } from '@hivemind/contracts'
+import { coversApp } from '@hivemind/role'
+import { listed, someOf } from '../lists.ts'
+import { validDeployerTokens } from '../releases/scope/tokens.ts'
+import { isRestricted } from '../state/rights.ts'
+import type { Change, ChangeWith } from './change.ts'
+import { refuse, requireAdmin, warn } from './check.ts'
+
+/** Names the tokens that cover a copy but not its source. A deployer does not learn the names of other tokens. */
+function newReaderLines (source: string, { app, after, caller, snapshot, now }: Change): string[] {
+  const names = validDeployerTokens(snapshot.view, now)
+    .filter(({ scope }) => coversApp(scope, app) && !coversApp(scope, source))
+    .map(({ name }) => name)
+  if (names.length === 0) return []
+  const readable = after.services.some(isRestricted) ? 'the logs of its copy' : 'its data and secrets in'
+  const line = `deployer tokens that do not cover ${source} can read ${readable} ${app}`
+  return [caller.scope === undefined ? `${line}: ${someOf(names)}` : line]
+}
+
+/** The name of a temporary copy usually closes it like its source. A shortened or freely chosen name may not. */
+export function readersOfNewCopy (change: Change): Consequence[] {
+  const copy = change.after.services[0]?.spec.copy
+  if (change.origin !== 'copy' || copy === undefined) return []
+  const lines = newReaderLines(copy.of, change)
+  if (!copy.isTemporary) return warn('opens', lines)
+  return refuse(lines.map(line => `${line}. Test the backup under another name: hivemind app restore ${copy.of} --as NAME`))
+}
+
+export function readersOfRefreshedCopy (change: ChangeWith<'restore'>): Consequence[] {
+  return warn('opens', newReaderLines(change.restore.request.name, change))
+}
+
+export function adminOnlyKeptDisks ({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
+  const closed = selection.volumes.filter(({ undone }) => undone !== undefined && needsAdminToUndo(undone))
+  return requireAdmin(listed('the earlier data of these volumes is admin-only', closed.map(({ shown }) => shown.name)))
+}
+
+export function keptDisksWithOtherRights ({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
+  return warn('opens', selection.volumes.flatMap(({ undone }) => undone ?? []).flatMap(keptDiskWarnings))
+}
