@@ -1,7 +1,7 @@
 /** The shared log with disks: nodes fill, keep and wipe them, and the real steps of `placement` exchange them. */
 import {
-  BACKUP_RECORD, isMarked, JOBS, type Plan, PROTECTED_VOLUMES, ROUTE_ACCESS, RUNTIME_OPTIONS, replacementSets,
-  STORED_VARIABLES
+  BACKUP_RECORD, isMarked, JOBS, type Plan, PROTECTED_VOLUMES, ROUTE_ACCESS, RULE_OWNERS, RUNTIME_OPTIONS,
+  replacementSets, STORED_VARIABLES
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import { ADMIN, compiled, type Services } from '../../../packages/roles/deployer/test/deployer.ts'
@@ -9,7 +9,7 @@ import { ModelClient } from '../../../packages/roles/deployer/test/model/client.
 import { stepReplacements } from '../../../packages/roles/hypervisor/src/placement/replacements/step.ts'
 import { type Caller, SharedLog } from './shared-log.ts'
 
-const CAPABILITIES = [JOBS, PROTECTED_VOLUMES, ROUTE_ACCESS, RUNTIME_OPTIONS, STORED_VARIABLES]
+const CAPABILITIES = [JOBS, PROTECTED_VOLUMES, ROUTE_ACCESS, RULE_OWNERS, RUNTIME_OPTIONS, STORED_VARIABLES]
 const DISK_FACT = { state: 'stopped', install: 1, problem: '' }
 const KEPT_FACT = { why: 'replaced', install: 1, origin: 0, run: null, isShared: false, deleteAt: 0 }
 

@@ -6,9 +6,9 @@
  */
 
 import {
-  APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, JOBS, newResourceOptions, type Plan, PROTECTED_VOLUMES,
-  RELEASE_SNAPSHOT_SUPPORT, REPLICAS_FEATURE, ROUTE_ACCESS, RUNTIME_OPTIONS, readFacts,type ServiceSpec, SHARED_DISKS,
-  STORED_VARIABLES, withoutAppArmor
+  APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, isPrivateList, JOBS, newResourceOptions, type Plan, PROTECTED_VOLUMES,
+  RELEASE_SNAPSHOT_SUPPORT, REPLICAS_FEATURE, ROUTE_ACCESS, RULE_OWNERS, RUNTIME_OPTIONS, readFacts, type ServiceSpec,
+  SHARED_DISKS, STORED_VARIABLES, withoutAppArmor
 } from '@hivemind/contracts'
 import type { NamedSpec } from './state/applications.ts'
 import type { View } from './view.ts'
@@ -124,6 +124,13 @@ export const routeKeysProblem = ({ routes }: ServiceSpec, view: View): string | 
   supportsRouteAccess(view) || routes.every(({ redirect, settings }) => (redirect ?? settings?.compress) === undefined)
     ? null
     : 'release 0.1.4 knows neither redirect nor compress; upgrade all nodes, and run: hivemind upgrade finish'
+
+/** A deployer of release 0.1.5 would not keep the owners of access rules up to date. */
+export const supportsRuleOwners = capability(RULE_OWNERS)
+
+/** Release 0.1.5 takes the private networks in their usual order for `public: false`, and keeps them in any other. */
+export const asLastingList = (allow: readonly string[], view: View): readonly string[] =>
+  supportsRuleOwners(view) || !isPrivateList(allow) ? allow : allow.toSorted()
 
 /** A deployer of release 0.1.4 would start stopped services. Stops came with the same release as access rules. */
 export const stopRefusals = (view: View): string[] => supportsRouteAccess(view)

@@ -11,6 +11,7 @@ import {
   REPLICA_SECRET_FIELD,
   ROUTE_ACCESS,
   ROUTE_GROUPS,
+  RULE_OWNERS,
   STORED_VARIABLES
 } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
@@ -42,7 +43,7 @@ export const deployerRole = (
   holders: 'one',
   degraded: 'stop',
   stallMs: 300_000,
-  performs: [JOBS, ROUTE_ACCESS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES],
+  performs: [JOBS, ROUTE_ACCESS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES, RULE_OWNERS],
   watches: {
     members: true, feeds: READ_TOPICS,
     resources: [...names, ...READ_KINDS, GUEST_KINDS.image, BACKUP_RECORD.name, TOKEN_KIND]

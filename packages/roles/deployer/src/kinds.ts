@@ -209,7 +209,8 @@ export const ACCESS_RECORD = defineKind('hivemind-route-access', {
   app,
   auth: z.string().describe('Name of the secret with its users; empty for no password.'),
   allow: z.array(z.string()).describe('Its allowed networks, apart from those that a Compose file names.'),
-  directives: z.array(z.string()).describe('Its directives `allow`, `deny` and `satisfy`.')
+  directives: z.array(z.string()).describe('Its directives `allow`, `deny` and `satisfy`.'),
+  isOfPreview: z.boolean().optional().describe('Whether its application was a preview, with which it ends.')
 })
 
 export const KINDS = [APP, RELEASE, REVISION, RUN, RELEASE_SNAPSHOT, VARIABLE_SET, ACCESS_RECORD] as const

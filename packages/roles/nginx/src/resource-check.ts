@@ -18,10 +18,12 @@ const KEPT_FIELDS = ['adminTargets', 'inheritedTargets']
  * Only the targets that an admin's write adds become `adminTargets`, because an operator may have written the others.
  */
 export function checkResource (
-  row: ResourceRow, { targetRule }: Pick<View, 'targetRule'>, config: Config, { isAdmin, before = {} }: ResourceWrite,
-  guard: Pick<TargetGuard, 'changeProblem'>
+  row: ResourceRow, view: Pick<View, 'routes' | 'targetRule'>, config: Config,
+  { isAdmin, isRemoval, before = {} }: ResourceWrite, guard: Pick<TargetGuard, 'changeProblem' | 'shieldProblem'>
 ): ResourceVerdict {
   if (row.kind !== ROUTE.name && row.kind !== SHADOW.name) return null
+  if (isRemoval === true) return isAdmin === true ? null : guard.shieldProblem(row, undefined, view)
+  const { targetRule } = view
   const kept = Object.entries(before).filter(([field]) => KEPT_FIELDS.includes(field))
   const definition = { ...Object.fromEntries(kept), ...row.definition }
   const read: (row: ResourceRow) => Route | Targets | string = row.kind === ROUTE.name ? readRoute : readShadowTargets
@@ -31,7 +33,8 @@ export function checkResource (
     'host' in after ? pathProblem(after, config) ?? permissionProblem(after, config) ?? filedUsersProblem(row) : null
   if (problem !== null) return problem
   const present = typeof earlier === 'string' ? undefined : earlier
-  const refusal = isAdmin === true ? null : guard.changeProblem(after, present, targetRule)
+  const shieldProblem = 'host' in after ? guard.shieldProblem(row, after, view) : null
+  const refusal = isAdmin === true ? null : guard.changeProblem(after, present, targetRule) ?? shieldProblem
   if (refusal !== null) return refusal
   const mayChoose = isAdmin === true && supportsAdminTargets(targetRule) && !('host' in after && isStream(after))
   if (!mayChoose) return writeProblem(after, present, targetRule) ?? { definition }

@@ -59,7 +59,8 @@ const RIGHTS: ReadonlyMap<string, OperatorRights> = new Map(Object.entries<Opera
       'test', 'rate', 'rateBy', 'burst', 'cache', 'https', 'tls', 'protocol', 'allow', 'auth', 'clusters', 'hsts',
       'requestHeaders', 'responseHeaders', 'spread', 'slowPaths', 'limitsLiftedUntil', 'limitsLiftedFor', 'capacity',
       'compress', 'purges', 'groups', 'hold'
-    ]
+    ],
+    checksRemoval: true
   },
   user: { operations: ALL, fields: ['keys', 'groups', 'enabled', 'expires', 'quota', 'reason'], checksAlone: true },
   // The ID and the parent say which disks on which node belong to a guest, including those that a removed one has left.

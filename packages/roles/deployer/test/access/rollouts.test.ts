@@ -1,5 +1,7 @@
 /** Goal: no write of a rollout opens a restricted route, and the plan has said who gets in. */
-import { accessIn, audienceOf, FILED_USERS_TAG, PRIVATE_NETWORKS, parseMatch, serviceSpec } from '@hivemind/contracts'
+import {
+  ALLOW_OWNER_TAG, accessIn, audienceOf, FILED_USERS_TAG, PRIVATE_NETWORKS, parseMatch, RULE_OWNERS, serviceSpec
+} from '@hivemind/contracts'
 import t, { type Test } from 'tap'
 import { forecastAccess, presentExposures } from '../../src/releases/consequences/access.ts'
 import { surplusRecords, UNUSED_RECORDS_MAX } from '../../src/rollout/resources/access-records.ts'
@@ -187,4 +189,61 @@ t.test('the users of many removed applications push out no rules of a command', 
   for (let index = 1; index < UNUSED_RECORDS_MAX; index++)
     log.create('hivemind-route-access', `r${index}`, { app: `pr-${index}`, auth: usersSecretName(`pr-${index}`, 'x') })
   t.strictSame(surplusRecords({ rows: kind => log.ofKind(kind) }).map(({ name }) => name), ['r1'])
+})
+
+t.test('the private networks stay if somebody has set them by hand, also when their route returns', async t => {
+  const model = new Model()
+  await apply(t, model, site(at('a.test')))
+  for (const row of model.log.ofKind('route')) model.log.change(row, { allow: PRIVATE_NETWORKS })
+  for (const drafts of [site(at('a.test', { public: false })), site(), site(at('a.test'))]) await apply(t, model, drafts)
+  t.strictSame(audiences(model), { 'a.test': 'private networks' })
+})
+
+t.test('the lists of release 0.1.5 keep their meaning, and get their owners when the upgrade is finished', async t => {
+  let lacking = RULE_OWNERS
+  const model = new class extends Model {
+    override get view () { return { ...super.view, capabilities: super.view.capabilities?.filter(one => one !== lacking) ?? [] } }
+  }()
+  const owners = () => model.log.ofKind('route').map(({ tags }) => tags[ALLOW_OWNER_TAG])
+  await apply(t, model, site(at('a.test', { public: false })))
+  await apply(t, model, site(at('a.test', { public: false }), at('a.test/api')))
+  t.strictSame([owners(), routeOf(model, 'a.test_api')?.['allow']], [[undefined, undefined], PRIVATE_NETWORKS.toSorted()])
+  lacking = ''
+  model.killHolder()
+  await model.wait(5_000)
+  t.strictSame(owners(), ['file', 'route'])
+  await apply(t, model, site(at('a.test'), at('a.test/api')))
+  t.strictSame(audiences(model), { 'a.test': 'everybody', 'a.test_api': 'private networks' })
+})
+
+t.test('a new private route inherits no public network, unless it renames a private host', async t => {
+  for (const [isPublic, allow, name, expected] of [
+    [true, RULES.allow, 'a.test_x', PRIVATE_NETWORKS], [false, RULES.allow, 'a.test_x', PRIVATE_NETWORKS],
+    [true, ['192.0.0.0/8', '10.1.0.0/16'], 'a.test_x', ['10.1.0.0/16', '192.168.0.0/16']],
+    [true, RULES.allow, 'b.test', PRIVATE_NETWORKS], [false, RULES.allow, 'b.test', RULES.allow]
+  ] as const) {
+    const host = at('a.test', { public: isPublic })
+    const model = await restricted(site(host))
+    for (const row of model.log.ofKind('route')) model.log.change(row, { allow })
+    await apply(t, model, site(host, at(name.replace('_', '/'), { public: false })))
+    t.strictSame(routeOf(model, name)?.['allow'], expected)
+  }
+})
+
+t.test('a preview ends its own records, and leaves those of a removed application', async t => {
+  for (const [owner, stays] of [
+    [{ app: 'blog' }, true], [{ app: 'shop', isOfPreview: false }, true],
+    [{ app: 'shop' }, false], [{ app: 'shop', isOfPreview: true }, false]
+  ] as const) {
+    const model = new Model()
+    const record = { ...owner, ...RULES, directives: [] }
+    model.log.create('hivemind-route-access', 'a.test', record)
+    model.client.apply(site(at('a.test')))
+    model.client.order({ preview: { seconds: 60, expiresAt: 8e15 } })
+    await model.reach('done')
+    t.has(routeOf(model, 'a.test'), RULES)
+    model.client.order({ removing: true })
+    await model.until(() => model.client.row === undefined)
+    t.strictSame(model.log.ofKind('hivemind-route-access').map(row => row.definition), stays ? [record] : [])
+  }
 })

@@ -6,7 +6,9 @@ import {
   RELEASE_SNAPSHOTS,
   type ReplicaFields,
   ROUTE_ACCESS,
-  ROUTE_GROUPS,RUNTIME_OPTIONS,
+  ROUTE_GROUPS,
+  RULE_OWNERS,
+  RUNTIME_OPTIONS,
   SHADOW,
   SHADOW_TALLIES,
   vmKeys
@@ -107,7 +109,7 @@ export class Model {
       ({ topic, origin, facts, boot: 1, seq: 1, at: 0 })
     return {
       self: { id: 'a', name: 'a' }, degraded: false, resources: this.log.rows,
-      capabilities: this.isUpgraded ? [...this.snapshots.capabilities, ROUTE_ACCESS, RUNTIME_OPTIONS] : [],
+      capabilities: this.isUpgraded ? [...this.snapshots.capabilities, ROUTE_ACCESS, RULE_OWNERS, RUNTIME_OPTIONS] : [],
       members: [
         BALANCER, ...this.hasStuckBalancer ? [{ ...STUCK, reachable: !this.isStuckBalancerAway }] : [],
         ...this.nodes.map(node => node.member(this.now))

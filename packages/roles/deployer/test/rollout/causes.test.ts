@@ -89,7 +89,8 @@ t.test('missing replicas are not blamed on a volume of which a former copy is ke
 
 t.test('a route names its service, so that balancers blame no other part of the application', async t => {
   const { log } = await serving()
-  t.strictSame(log.find('route', ROUTE.host)?.tags, { 'hivemind-app': 'shop', 'hivemind-service': 'web' })
+  t.strictSame(log.find('route', ROUTE.host)?.tags,
+    { 'hivemind-app': 'shop', 'hivemind-service': 'web', 'hivemind-allow-owner': 'route' })
 })
 
 t.test('the listeners of a replica are named only if they explain a refused connection', async t => {

@@ -20,7 +20,8 @@ import { instancesOf, parseWeights } from '../routes/groups.ts'
 import { hostsOverlap, routeNameOf, uniqueKeyOf } from '../routes/match.ts'
 import { pathProblem, permissionProblem } from '../routes/permissions.ts'
 import {
-  entryOf, laxerRouteNotes, resetDefinition, returningLine, withFiledRules, withInheritedAccess, withKeptRules
+  entryOf, laxerRouteNotes, resetDefinition, returningLine, withAllowOwner, withFiledRules, withInheritedAccess,
+  withKeptRules
 } from '../routes/protection.ts'
 import { definitionText, type Route, readRoute, settings } from '../routes/route.ts'
 import { addedServers, withChosenTargets } from '../routes/target-rule.ts'
@@ -84,11 +85,14 @@ function revised (before: Definition, fields: Definition, { caller, view }: Rout
 }
 
 /** The same for a route that exists. @throws if the change needs an admin */
-function changedBy (before: Definition, fields: Definition, { guard }: WebProxy, context: RouteContext): Definition {
+function changedBy (row: ResourceRow, fields: Definition, { guard }: WebProxy, context: RouteContext): Definition {
+  const before = row.definition
   const definition = revised(before, withKeptRules(fields, before), context)
   const [after, present] = [definition, withoutTurnedOff(before)]
-    .map(one => readRoute({ id: '', name: '', definition: one })).map(one => typeof one === 'string' ? undefined : one)
-  const problem = after && !context.caller.isAdmin ? guard.changeProblem(after, present, context.view.targetRule) : null
+    .map(one => readRoute({ ...row, definition: one })).map(one => typeof one === 'string' ? undefined : one)
+  if (after === undefined || context.caller.isAdmin) return definition
+  const { view } = context
+  const problem = guard.changeProblem(after, present, view.targetRule) ?? guard.shieldProblem(row, after, view)
   if (problem !== null) throw new Error(problem)
   return definition
 }
@@ -191,11 +195,11 @@ function writes (proxy: WebProxy): RouteAsks {
     }), async ({ route: text, to, ...rest }, context) => {
       const row = await findRow(text, context)
       const { fields, notes: kept } = withFiledRules({ ...fieldsFrom(rest), ...to === undefined ? {} : { to } }, row)
-      await checkRoute({ ...row, definition: changedBy(row.definition, fields, proxy, context) }, proxy, context)
+      await checkRoute({ ...row, definition: changedBy(row, fields, proxy, context) }, proxy, context)
       let removed: readonly string[] = []
-      const changed = await context.resources.change({ id: row.id }, ({ definition }) => {
-        removed = removedBy(withKeptRules(fields, definition), definition)
-        return { definition: changedBy(definition, fields, proxy, context) }
+      const changed = await context.resources.change({ id: row.id }, now => {
+        removed = removedBy(withKeptRules(fields, now.definition), now.definition)
+        return { definition: changedBy(now, fields, proxy, context), tags: withAllowOwner(fieldsFrom(rest), now) }
       })
       const notes = [
         ...removed, ...kept, ...laxerRouteNotes(row.definition, changed.definition, context.view.routes),
@@ -205,6 +209,9 @@ function writes (proxy: WebProxy): RouteAsks {
     }, { needs: 'operator', dryRun: true, announces: true, audit: ({ route }) => route }),
     'route-remove': defineAsk(z.strictObject({ route }), async ({ route: text }, context) => {
       const row = await findRow(text, context)
+      await context.refresh()
+      const problem = context.caller.isAdmin ? null : proxy.guard.shieldProblem(row, undefined, context.view)
+      if (problem !== null) throw new Error(problem)
       if (resetDefinition(row) === undefined) {
         await context.resources.remove(row)
         return { name: row.name, state: 'removed' }

@@ -2,11 +2,13 @@
  * Enforces the target rule (`routes/target-rule.ts`) on this node: withholds closed addresses from nginx, and reports
  * the routes that lead to them.
  */
-import type { Problem } from '@hivemind/role'
+import { APPLICATION_TAG, matchText } from '@hivemind/contracts'
+import type { Problem, ResourceRow } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
 import { supportsAdminTargets, TargetRuleMigration } from '../compat.ts'
 import { problem } from '../problem-types/index.ts'
 import type { Pools } from '../routes/instance.ts'
+import { isDeployed, shields } from '../routes/protection.ts'
 import type { Route } from '../routes/route.ts'
 import {
   closedProblem, guardedChanges, type NamedServer, permitFor, serversOf, type TargetRule, type Targets
@@ -44,14 +46,42 @@ export class TargetGuard {
    * target together with what protects it, such as the password and the path.
    */
   changeProblem (after: Targets, before: Targets | undefined, rule: TargetRule): string | null {
-    const [why] = serversOf(after).filter(({ isExempt }) => isExempt).flatMap(({ host: name, port }) => {
+    const why = this.#whyClosed(after, rule)
+    const fields = why === undefined ? [] : guardedChanges(after, before)
+    return fields.length === 0 ? null : `only an admin may change ${fields.join(', ')}, since the target ${why}`
+  }
+
+  /**
+   * Why an operator must not change or remove a route; null if that is allowed. A route that shields a path of an
+   * admin's closed target belongs to that admin too, wherever it leads itself.
+   *
+   * @param row - with the tags that it gets
+   * @param after - undefined for a removal
+   */
+  shieldProblem (row: ResourceRow, after: Route | undefined, view: Pick<View, 'routes' | 'targetRule'>): string | null {
+    const before = view.routes.find(({ id }) => id === row.id)
+    if (before === undefined || isDeployed(row)) return null
+    // With the tag of an application, the deployer would remove the route.
+    const stays = after !== undefined && row.tags[APPLICATION_TAG] === undefined
+    if (stays && guardedChanges(after, before).length === 0) return null
+    for (const general of view.routes) {
+      const why = this.#whyClosed(general, view.targetRule)
+      if (why === undefined || !shields(before, general)) continue
+      return `only an admin may change or remove ${matchText(before)}, since it protects a path of ` +
+        `${matchText(general)}, whose target ${why}`
+    }
+    return null
+  }
+
+  /** Why a target that an admin has chosen is closed to operators; undefined if there is no such target. */
+  #whyClosed (targets: Targets, rule: TargetRule): string | undefined {
+    const [why] = serversOf(targets).filter(({ isExempt }) => isExempt).flatMap(({ host: name, port }) => {
       const hosts = this.#sources.addressesOf(name)
       return hosts.length === 0
         ? `${name} may be a closed address, and this node has not resolved it`
         : hosts.flatMap(host => closedProblem({ host, port }, rule) ?? [])
     })
-    const fields = why === undefined ? [] : guardedChanges(after, before)
-    return fields.length === 0 ? null : `only an admin may change ${fields.join(', ')}, since the target ${why}`
+    return why
   }
 
   /** Take the next step towards enforcing the rule, if this node does not enforce it yet. */

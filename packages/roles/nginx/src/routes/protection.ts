@@ -1,8 +1,9 @@
 /** Keeps the access rules that a command does not name, and tells what a write of a route opens. Pure. */
 import {
-  type Access, APPLICATION_TAG, accessFields, accessIn, audienceOf, FILED_USERS_TAG, inheritanceIn, isAccessRule,
-  isAddressRule, isRestricted, isStream, lostRules, matchText, OPEN_ACCESS, openingsOf, openSiblingLine, ROUTE,
-  type RouteEntry, routeEntryOf, routeTableOf, servingRoute, widerListLines, withInherited
+  type Access, ALLOW_OWNER_TAG, APPLICATION_TAG, accessFields, accessIn, audienceOf, FILED_USERS_TAG, fallsBackTo,
+  inheritanceIn, isAccessRule, isAddressRule, isDeclaredPrivate, isRestricted, isSameAccess, isStream, lostRules,
+  matchText, OPEN_ACCESS, openingsOf, openSiblingLine, ROUTE, type RouteEntry, routeEntryOf, routeTableOf, SERVICE_TAG,
+  servingRoute, widerListLines, withInherited
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { Route } from './route.ts'
@@ -47,6 +48,22 @@ export function withKeptRules (fields: Definition, before: Definition): Definiti
 const filedSettings = (definition: Definition): readonly string[] =>
   ROUTE.schema.shape.overridden.safeParse(definition['overridden']).data?.names ?? []
 
+/** Whether the deployer keeps a route. Operators can write the tag of an application, but not this one. */
+export const isDeployed = ({ tags }: Pick<ResourceRow, 'tags'>): boolean => tags[SERVICE_TAG] !== undefined
+
+/** The tags after `route change`. A list that it names outlasts `public: false`, even if both have the same networks. */
+export function withAllowOwner (named: Definition, row: ResourceRow): ResourceRow['tags'] {
+  const setsList = accessIn(named).allow.length > 0 && !filedSettings(row.definition).includes('allow')
+  return setsList && isDeployed(row) ? { ...row.tags, [ALLOW_OWNER_TAG]: 'route' } : row.tags
+}
+
+/** Whether a route keeps clients from a path of a more general one, with access rules of its own or with `return`. */
+export function shields (route: Route, general: Route): boolean {
+  const [own, other] = [entryOf(route), entryOf(general)]
+  const hasOwnRules = isRestricted(own.access) && !isSameAccess(own.access, other.access)
+  return fallsBackTo(own, other) && (hasOwnRules || route.directives.some(([name]) => name === 'return'))
+}
+
 /** Why a route cannot be without a password; null if it can, or has one. */
 export const filedUsersProblem = ({ tags, definition }: Pick<ResourceRow, 'tags' | 'definition'>): string | null =>
   tags[FILED_USERS_TAG] === undefined || accessIn(definition).auth !== ''
@@ -65,12 +82,16 @@ export function withFiledRules (
   const problem = 'auth' in fields ? filedUsersProblem({ tags, definition: fields }) : null
   if (problem !== null && definition['auth'] === tags[FILED_USERS_TAG]) throw new Error(problem)
   const emptiesList = 'allow' in fields && accessIn(fields).allow.length === 0
+  const isListDeclared = filedSettings(definition).includes('allow') ||
+    (isDeployed({ tags }) && isDeclaredPrivate(definition['allow'], tags))
   const filed = {
     ...problem !== null && { auth: tags[FILED_USERS_TAG] },
-    ...emptiesList && filedSettings(definition).includes('allow') && { allow: accessIn(definition).allow }
+    ...emptiesList && isListDeclared && { allow: accessIn(definition).allow }
   }
+  const keyOf = (name: string): string =>
+    name === 'allow' && !filedSettings(definition).includes(name) ? 'public: false' : name
   const notes =
-    Object.keys(filed).map(name => `"${name}" in the Compose file of ${tags[APPLICATION_TAG]} still applies`)
+    Object.keys(filed).map(name => `"${keyOf(name)}" in the Compose file of ${tags[APPLICATION_TAG]} still applies`)
   return { fields: { ...fields, ...filed }, notes }
 }
 

@@ -1,13 +1,15 @@
 /** An admin who leads a route or shadow to a closed address also decides which requests get there. */
 import type { ResourceRow } from '@hivemind/role'
+import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { config } from '../../src/config.ts'
 import { role } from '../../src/index.ts'
+import { readRoute } from '../../src/routes/route.ts'
 
 type Definition = ResourceRow['definition']
 
 const LOCAL = 'http://127.0.0.1:9000'
-const VIEW = { targetRule: { permitted: ['tcp://127.0.0.1:9001'], networks: [], behind: null } }
+const VIEW = { routes: [], targetRule: { permitted: ['tcp://127.0.0.1:9001'], networks: [], behind: null } }
 const chosen = (target: string): Definition => ({ to: [target], adminTargets: [target] })
 const routeTo = (target: string): Definition =>
   ({ host: 'x.test', path: '/status', auth: 'nginx.staff', allow: ['10.0.0.0/8'], ...chosen(target) })
@@ -50,4 +52,42 @@ t.test('an operator cannot feed the shadow of an admin from another route', asyn
   const shadow = { route: 'x', until: '2030-01-01T00:00:00Z', ...chosen(LOCAL) }
   t.match(verdictOn(shadow, { route: 'mine' }, { kind: 'hivemind-shadow' }), 'only an admin may change route,')
   t.equal(verdictOn(shadow, { percent: 5 }, { kind: 'hivemind-shadow' }), 'accepted')
+})
+
+const rowOf = (name: string, definition: Definition): ResourceRow =>
+  ({ id: name, kind: 'route', name, definition, tags: {}, parent: '', keys: [], version: 1 })
+const SITE = { host: 'x.test', path: '/', ...chosen(LOCAL) }
+const SHIELD = { host: 'x.test', path: '/admin', to: ['service:web'], auth: 'nginx.staff' }
+
+function isRefused (site: object, shield: object, change: Partial<ResourceRow> | 'removal'): boolean {
+  const row = rowOf('shield', { ...SHIELD, ...shield })
+  const view = { ...VIEW, routes: [rowOf('site', { ...SITE, ...site }), row].map(one => readRoute(one)) }
+  const write = { isAdmin: false, isRemoval: change === 'removal', before: row.definition }
+  const verdict = role.checkResource?.(change === 'removal' ? row : { ...row, ...change }, view, config.parse({}), write)
+  return typeof verdict === 'string'
+}
+
+t.test('an operator removes a route unless it protects a path of a closed target', async t => {
+  for (const [site, shield, expected] of [
+    [{}, {}, true], [{ auth: 'nginx.all' }, {}, true], [{}, { auth: undefined, directives: ['return 403'] }, true],
+    [{ host: '*' }, chosen(LOCAL), true], [{ host: '*' }, {}, false], [{ auth: SHIELD.auth }, {}, false],
+    [{ auth: SHIELD.auth }, { auth: undefined }, false], [{ path: '/admin/x' }, {}, false], [{ path: '/b' }, {}, false],
+    [chosen('http://127.0.0.1:9001'), {}, false]
+  ] as const) t.equal(isRefused(site, shield, 'removal'), expected, JSON.stringify([site, shield]))
+})
+
+t.test('an operator tunes a protecting route, but does not move it, open it or hand it over', async t => {
+  const changes = [{ rate: '5/s' }, { path: '/x' }, { auth: undefined }].map(one => ({ definition: { ...SHIELD, ...one } }))
+  t.strictSame(changes.map(change => isRefused({}, {}, change)), [false, true, true])
+  t.ok(isRefused({}, {}, { tags: { 'hivemind-app': 'shop' } }))
+})
+
+t.test('the commands leave a protecting route to admins too', async t => {
+  const cluster = harness({ ...role, reconcile: async () => {} }, { config: {} }).grant()
+  t.teardown(async () => await cluster.stop())
+  cluster.apply({ resources: [rowOf('site', SITE), rowOf('shield', SHIELD)] })
+  const operator = { asker: { permission: 'operator' } } as const
+  await t.rejects(cluster.ask('route-remove', { route: 'shield' }, operator), /protects a path of x.test/)
+  await t.rejects(cluster.ask('route-change', { route: 'shield', auth: '' }, operator), /protects a path of x.test/)
+  t.has(await cluster.ask('route-remove', { route: 'shield' }, { asker: { permission: 'admin' } }), { state: 'removed' })
 })

@@ -1,10 +1,10 @@
 /** A write of a route keeps the access rules that it does not name, or says what it opens. */
 import {
-  APPLICATION_TAG, accessIn, audienceOf, FILED_USERS_TAG, PRIVATE_NETWORKS, parseMatch
+  ALLOW_OWNER_TAG, APPLICATION_TAG, accessIn, audienceOf, FILED_USERS_TAG, PRIVATE_NETWORKS, parseMatch, SERVICE_TAG
 } from '@hivemind/contracts'
 import t from 'tap'
 import {
-  laxerRouteNotes, resetDefinition, routeLosses, withFiledRules, withInheritedAccess, withKeptRules
+  laxerRouteNotes, resetDefinition, routeLosses, withAllowOwner, withFiledRules, withInheritedAccess, withKeptRules
 } from '../../src/routes/protection.ts'
 import { type Route, readRoute } from '../../src/routes/route.ts'
 
@@ -112,4 +112,20 @@ t.test('a command cannot take the rules of a Compose file from a route', async t
     { fields: { auth: 'filed', allow: [] }, notes: ['"auth" in the Compose file of shop still applies'] })
   t.strictSame(emptied({ auth, allow, overridden: { names: ['allow'], values: {} } }).fields, { auth: 'filed', allow })
   t.strictSame(withFiledRules({ auth: '' }, rowOf('a.test', { auth })), { fields: { auth: '' }, notes: [] })
+})
+
+t.test('a wider allow list is announced, and a narrower one is not', async t => {
+  const lossesOf = (network: string) =>
+    routeLosses({ before: rowOf('a.test', { allow }), after: rowOf('a.test', { allow: [network] }) }, { routes: [] })
+  t.strictSame(['0.0.0.0/0', '10.1.0.0/16'].map(lossesOf), [['opens a.test/ to 0.0.0.0/0, beyond its present allow list'], []])
+})
+
+t.test('a command owns the list that it names, and cannot empty that of "public: false"', async t => {
+  const named = { allow: PRIVATE_NETWORKS }
+  const row = { ...rowOf('a.test', named), tags: { [SERVICE_TAG]: 'web', [ALLOW_OWNER_TAG]: 'file' } }
+  t.strictSame([named, { allow: [] }].map(fields => withAllowOwner(fields, row)[ALLOW_OWNER_TAG]), ['route', 'file'])
+  t.strictSame(withAllowOwner(named, rowOf('a.test')), {})
+  t.strictSame(withFiledRules({ allow: [] }, row).fields, named)
+  for (const tags of [withAllowOwner(named, row), {}])
+    t.strictSame(withFiledRules({ allow: [] }, { ...row, tags }).fields, { allow: [] })
 })

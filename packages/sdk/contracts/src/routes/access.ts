@@ -1,10 +1,34 @@
 /** The *access rules* of a route: its password, its networks, and the directives that admit or deny clients. Pure. */
 import { containsRange, parseRange } from '../address-range.ts'
+import { UNTAGGED_ALLOW_OWNER } from '../compat.ts'
 import { PRIVATE_NETWORKS } from './claim.ts'
 import { DIRECTIVES_MAX } from './route.ts'
 
 /** A capability of the deployer: it records access rules, moves routes, and knows `auth`, `redirect` and `compress`. */
 export const ROUTE_ACCESS = 'deployer.route-access/1'
+
+/** A capability of the deployer: it stores who owns the allow list of a route, and a record of access rules. */
+export const RULE_OWNERS = 'deployer.rule-owners/1'
+
+/**
+ * On the route of an application: who owns its allow list, below any `allow` of the file. With `file`, the list stands
+ * for `public: false` and ends with that. With `route`, it was set by hand or inherited, and stays.
+ */
+export const ALLOW_OWNER_TAG = 'hivemind-allow-owner'
+export type AllowOwner = 'file' | 'route'
+
+export const isPrivateList = (allow: unknown): boolean => textsOf(allow).join() === PRIVATE_NETWORKS.join()
+
+/** Whether a list stands for `public: false`. A direct write can replace the list, and leave the tag as it was. */
+export const isDeclaredPrivate = (allow: unknown, tags: Readonly<Record<string, string>>): boolean =>
+  (tags[ALLOW_OWNER_TAG] ?? UNTAGGED_ALLOW_OWNER) === 'file' && isPrivateList(allow)
+
+/** The addresses of a list that are private. */
+export function privatePartOf (allow: readonly string[]): string[] {
+  const inside = (inner: readonly string[], outer: readonly string[]): string[] =>
+    inner.filter(one => outer.some(other => containsRange(parseRange(other), parseRange(one))))
+  return [...new Set([...inside(allow, PRIVATE_NETWORKS), ...inside(PRIVATE_NETWORKS, allow)])]
+}
 
 export interface Access {
   /** The name of a secret; empty for no password. */

@@ -66,6 +66,13 @@ export function servingRoute (table: RouteTable, { host, path }: Match): RouteEn
   return routesOf(table, host).find(route => commonPath(route.path, path) === path)
 }
 
+/** Whether a more general route of the same site could get requests of a route, if that one were gone. */
+export function fallsBackTo (route: RouteEntry, general: RouteEntry): boolean {
+  if (commonPath(route.path, general.path) === undefined) return false
+  if (route.host === general.host) return bySpecificity(route, general) < 0
+  return route.target === general.target && hostRank(general.host, route.host) >= 0
+}
+
 /**
  * A new path gets the rules of the route that has served it. A new host or port gets those of its service's other
  * routes, if they all have the same.
@@ -107,7 +114,11 @@ export function openingsOf (before: RouteTable, after: RouteTable, changed: read
     const [old, next] = [servingRoute(before, place), servingRoute(after, place)]
     if (old === undefined || next === undefined || areUnrelated(old, next)) return []
     const lost = lostRules(old.access, next.access).join(' and ')
-    return lost === '' ? [] : `removes ${lost} of ${text}, which opens it to ${audienceOf(next.access)}`
+    const lines = lost === '' ? [] : [`removes ${lost} of ${text}, which opens it to ${audienceOf(next.access)}`]
+    // `widerListLines` speaks for a new route.
+    const isNew = !routesOf(before, next.host).some(one => matchText(one) === matchText(next))
+    const added = isNew ? '' : addedNetworks(old.access, next.access).join(', ')
+    return added === '' ? lines : [...lines, `opens ${text} to ${added}, beyond its present allow list`]
   })
 }
 

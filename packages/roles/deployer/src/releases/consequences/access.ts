@@ -1,15 +1,15 @@
 /** What a plan and a status say about who gets in at the routes of an application. Pure. */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  accessIn, audienceOf, type Exposure, exposuresOf, isAccessRule, isRestricted, isSameAccess, matchText, openingsOf,
-  openSiblingLine, ROUTE, routeEntryOf, routeName, routeSettings, routeTableOf, servingRoute, TCP_IDLE_SECONDS,
-  widerListLines
+  accessIn, audienceOf, type Exposure, exposuresOf, isAccessRule, isPrivateList, isRestricted, isSameAccess, matchText,
+  openingsOf, openSiblingLine, ROUTE, routeEntryOf, routeName, routeSettings, routeTableOf, servingRoute,
+  TCP_IDLE_SECONDS, widerListLines
 } from '@hivemind/contracts'
 import { coversApp, type ResourceRow, type TokenScope } from '@hivemind/role'
 import { supportsRouteAccess } from '../../compat.ts'
 import { ACCESS_RECORD, type Release } from '../../kinds.ts'
 import { listed } from '../../lists.ts'
-import { isPrivateList, lastingAccess } from '../../rollout/resources/access-records.ts'
+import { lastingAccess } from '../../rollout/resources/access-records.ts'
 import { ReleaseAccess, takenOver } from '../../rollout/resources/release-access.ts'
 import { filedSettings, withoutSettings } from '../../rollout/resources/route-settings.ts'
 import { isProbe } from '../../rollout/resources/takeover.ts'

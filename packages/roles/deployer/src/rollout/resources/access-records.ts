@@ -4,11 +4,11 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type Access, APPLICATION_USERS_PREFIX, accessIn, isRestricted, OPEN_ACCESS, PRIVATE_NETWORKS, ROUTE, routeEntryOf,
+  type Access, APPLICATION_USERS_PREFIX, accessIn, isDeclaredPrivate, isRestricted, OPEN_ACCESS, ROUTE, routeEntryOf,
   routeName
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { supportsRouteAccess } from '../../compat.ts'
+import { supportsRouteAccess, supportsRuleOwners } from '../../compat.ts'
 import { ACCESS_RECORD } from '../../kinds.ts'
 import type { Inventory } from '../../state/inventory.ts'
 import { sha256 } from '../../state/names.ts'
@@ -19,17 +19,18 @@ import { withoutSettings } from './route-settings.ts'
 /** The most records of routes that no longer exist. */
 export const UNUSED_RECORDS_MAX = 2_000
 
-/** Exactly this list stands for `public: false`, and so follows the file. */
-export const isPrivateList = (allow: unknown): boolean => isDeepStrictEqual(allow, PRIVATE_NETWORKS)
-
-export const withoutPrivateList = (access: Access): Access =>
-  isPrivateList(access.allow) ? { ...access, allow: [] } : access
+export const withoutPrivateList = (access: Access, { tags }: ResourceRow): Access =>
+  isDeclaredPrivate(access.allow, tags) ? { ...access, allow: [] } : access
 
 /** The rules of a route without the networks that its file names. */
-export const lastingAccess = ({ definition }: ResourceRow): Access =>
-  withoutPrivateList(accessIn(withoutSettings(definition)))
+export const lastingAccess = (row: ResourceRow): Access =>
+  withoutPrivateList(accessIn(withoutSettings(row.definition)), row)
 
 const recordNameOf = ({ definition }: ResourceRow): string => routeName(routeEntryOf(definition), sha256)
+
+/** A removed application may have had the name of a preview. A record of release 0.1.5 tells only that name. */
+const isOwnedByPreview = ({ definition }: ResourceRow, preview: string): boolean =>
+  definition['app'] === preview && definition['isOfPreview'] !== false
 
 /** @returns undefined if the record of this route is up to date */
 export function planRecord (route: ResourceRow, rollout: RolloutState): Operation | undefined {
@@ -37,9 +38,13 @@ export function planRecord (route: ResourceRow, rollout: RolloutState): Operatio
   if (!supportsRouteAccess(snapshot.view)) return undefined
   const name = recordNameOf(route)
   const record = snapshot.find(ACCESS_RECORD.name, name)
-  const access = isRemoving && application?.app.preview !== undefined ? OPEN_ACCESS : lastingAccess(route)
+  const isOfPreview = application?.app.preview !== undefined
+  // A preview takes its records with it, so it only borrows those of others.
+  if (isOfPreview && record !== undefined && !isOwnedByPreview(record, rollout.name)) return undefined
+  const access = isRemoving && isOfPreview ? OPEN_ACCESS : lastingAccess(route)
   if (!isRestricted(access)) return record && remove(record, 'its route has no rules to keep', route.changedIndex)
-  const [definition, reason] = [{ app: rollout.name, ...access }, 'its route has these access rules']
+  const definition = { app: rollout.name, ...access, ...supportsRuleOwners(snapshot.view) && { isOfPreview } }
+  const reason = 'its route has these access rules'
   if (record === undefined) return create(ACCESS_RECORD.name, name, { definition }, reason, route.changedIndex)
   if (isDeepStrictEqual(record.definition, definition)) return undefined
   return change(record, { definition }, reason, route.changedIndex)

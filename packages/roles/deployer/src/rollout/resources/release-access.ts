@@ -3,17 +3,17 @@
  * route, and a plan shows them beforehand. Pure.
  */
 import {
-  type Access, APPLICATION_USERS_PREFIX, accessFields, accessIn, type Inheritance, inheritanceIn, isRedirect,
-  isRestricted, OPEN_ACCESS, PRIVATE_NETWORKS, ROUTE, type RouteEntry, type RouteTable, routeEntryOf, routeKey,
-  routeTableOf, servingRoute, withInherited
+  type Access, ALLOW_OWNER_TAG, type AllowOwner, APPLICATION_USERS_PREFIX, accessFields, accessIn, type Inheritance,
+  inheritanceIn, isRedirect, isRestricted, OPEN_ACCESS, PRIVATE_NETWORKS, privatePartOf, ROUTE, type RouteEntry,
+  type RouteTable, routeEntryOf, routeKey, routeTableOf, servingRoute, withInherited
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { supportsRouteAccess } from '../../compat.ts'
+import { asLastingList, supportsRouteAccess } from '../../compat.ts'
 import { ACCESS_RECORD, type Release } from '../../kinds.ts'
 import type { NamedSpec } from '../../state/applications.ts'
 import { type Ingress, ingressesOf, sha256, TAGS, usersPrefix, usersSecretsOf } from '../../state/names.ts'
-import { listOf, type Snapshot } from '../../state/snapshot.ts'
-import { isPrivateList, lastingAccess, withoutPrivateList } from './access-records.ts'
+import type { Snapshot } from '../../state/snapshot.ts'
+import { lastingAccess, withoutPrivateList } from './access-records.ts'
 import { withoutSettings } from './route-settings.ts'
 
 export interface Succession {
@@ -33,9 +33,6 @@ interface Sources {
   readonly coming: RouteTable
 }
 
-/** In this order, the list is not taken for the route's own `public: false`, and so does not follow the file. */
-const INHERITED_PRIVATE_LIST = PRIVATE_NETWORKS.toSorted()
-
 const entryOf = ({ match, offer, auth = '' }: Ingress): RouteEntry =>
   ({ ...match, target: `service:${offer}`, access: { ...OPEN_ACCESS, auth } })
 
@@ -44,9 +41,9 @@ const isOpenRedirect = (row: ResourceRow): boolean => isRedirect(row.definition)
 
 /** The route of another application as its new owner gets it. Of the old file's settings, only the networks stay. */
 export function takenOver (row: ResourceRow, { isPublic }: Ingress): ResourceRow {
-  const listed = accessIn(row.definition).allow
-  const allow = isPublic && isPrivateList(listed) ? INHERITED_PRIVATE_LIST : listed
-  return { ...row, definition: { ...withoutSettings(row.definition), ...allow.length > 0 && { allow } } }
+  const { allow } = accessIn(row.definition)
+  const tags = isPublic ? { ...row.tags, [ALLOW_OWNER_TAG]: 'route' } : row.tags
+  return { ...row, tags, definition: { ...withoutSettings(row.definition), ...allow.length > 0 && { allow } } }
 }
 
 export class ReleaseAccess {
@@ -70,17 +67,27 @@ export class ReleaseAccess {
 
   /** The definition of a route with its access rules, before the settings of its file are laid over it. */
   definitionOf (service: string, ingress: Ingress, present: ResourceRow | undefined): ResourceRow['definition'] {
+    const { allow: lasting, auth: had = '', ...others } = this.#lastingRules(service, ingress, present)
+    const auth = this.#passwordOf(ingress, String(had))
+    const declared = ingress.isPublic ? [] : PRIVATE_NETWORKS
+    const allow = lasting.length === 0 ? declared : asLastingList(lasting, this.#snapshot.view)
+    return { ...others, ...accessFields({ ...OPEN_ACCESS, allow, auth }) }
+  }
+
+  /** Who owns the allow list of that definition. */
+  allowOwnerOf (service: string, ingress: Ingress, present: ResourceRow | undefined): AllowOwner {
+    return ingress.isPublic || this.#lastingRules(service, ingress, present).allow.length > 0 ? 'route' : 'file'
+  }
+
+  /** What a route has or inherits, without the settings and the `public: false` of its file. */
+  #lastingRules (
+    service: string, ingress: Ingress, present: ResourceRow | undefined
+  ): ResourceRow['definition'] & Pick<Access, 'allow'> {
     // A redirect had nothing to protect, so it inherits like a new route when it begins to lead to the service.
     const isNew = present === undefined || (isOpenRedirect(present) && ingress.redirect === undefined)
     const inherited = isNew ? accessFields(this.inheritance(service, ingress).access) : {}
-    const rules: ResourceRow['definition'] = { ...withoutSettings(present?.definition ?? {}), ...inherited }
-    const { allow, auth: had = '', ...others } = rules
-    const auth = this.#passwordOf(ingress, String(had))
-    const followsFile = listOf(allow).length === 0 || isPrivateList(allow)
-    return {
-      ...others, ...followsFile ? !ingress.isPublic && { allow: PRIVATE_NETWORKS } : { allow },
-      ...auth !== '' && { auth }
-    }
+    const { allow } = present === undefined ? OPEN_ACCESS : lastingAccess(present)
+    return { ...withoutSettings(present?.definition ?? {}), allow, ...inherited }
   }
 
   /** What a route that does not exist begins with. Its own last rules come before those of other routes. */
@@ -155,10 +162,19 @@ export class ReleaseAccess {
     // A copy of the file's own list would stay when the file drops that list.
     const row = ingress.settings?.allow === undefined ? undefined : own.find(one => one === found.from)?.row
     const listed = row === undefined ? found.access.allow : lastingAccess(row).allow
-    const allow = listed.length === 0 && this.#wouldPublish(ingress, table) ? INHERITED_PRIVATE_LIST : listed
-    const access = { ...found.access, allow }
+    const allow = listed.length === 0 && this.#wouldPublish(ingress, table) ? PRIVATE_NETWORKS : listed
+    const access = { ...found.access, allow: this.#staysPrivate(ingress, found.from) ? privatePartOf(allow) : allow }
     const from = access.auth === '' && !ingress.auth ? servingRoute(coming, ingress.match) : undefined
     return from === undefined ? { ...found, access } : { from, access: { ...access, auth: from.access.auth } }
+  }
+
+  /**
+   * Whether a new route may inherit only private networks. Another host or port of a private route still gets the whole
+   * list with which somebody has overridden `public: false` there, so that renaming it locks nobody out.
+   */
+  #staysPrivate ({ match, isPublic }: Ingress, from: RouteEntry | undefined): boolean {
+    if (isPublic || from === undefined) return false
+    return from.host === match.host || this.#former.get(routeKey(from, sha256))?.isPublic !== false
   }
 
   /** Whether a new public route takes a path from one that has `public: false`, and keeps that. */
@@ -185,8 +201,7 @@ export class ReleaseAccess {
       .flatMap(row => this.#ownSource(row) ?? [])
     const foreign = this.#snapshot.view.resources
       .filter(({ kind, tags }) => kind === ROUTE.name && tags[TAGS.app] !== this.#app)
-      .map(({ definition }) =>
-        routeEntryOf({ ...definition, ...isPrivateList(definition['allow']) && { allow: INHERITED_PRIVATE_LIST } }))
+      .map(({ definition }) => routeEntryOf(definition))
     const coming = [...this.#next.values()].filter(({ key, auth }) => auth && !this.#former.has(key))
     return { own, table: routeTableOf([...own, ...foreign]), coming: routeTableOf(coming.map(entryOf)) }
   }
@@ -197,7 +212,7 @@ export class ReleaseAccess {
     const [next] = row.keys.flatMap(key => this.#next.get(key) ?? [])
     const auth = next === undefined ? entry.access.auth : this.#passwordOf(next, entry.access.auth)
     if (next === undefined || this.#former.has(next.key))
-      return { ...entry, access: { ...withoutPrivateList(entry.access), auth } }
+      return { ...entry, access: { ...withoutPrivateList(entry.access, row), auth } }
     const access = { ...lastingAccess(row), auth: this.#isOwn(auth) ? '' : auth }
     return isRestricted(access) ? { ...entry, access: { ...access, auth } } : undefined
   }

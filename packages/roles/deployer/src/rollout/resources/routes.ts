@@ -8,11 +8,11 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type ApplicationSettings, bySpecificity, FILED_USERS_TAG, isMoving, isUdp, lifeOf, type Match, type Purge, ROUTE,
-  type RouteGroup, routeEntryOf, TCP_IDLE_SECONDS
+  ALLOW_OWNER_TAG, type ApplicationSettings, bySpecificity, FILED_USERS_TAG, isMoving, isUdp, lifeOf, type Match,
+  type Purge, ROUTE, type RouteGroup, routeEntryOf, TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { supportsHolds } from '../../compat.ts'
+import { supportsHolds, supportsRuleOwners } from '../../compat.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { groupName, ingressesOf, probeOf, TAGS, targetsOf } from '../../state/names.ts'
 import { listOf, type Replica } from '../../state/snapshot.ts'
@@ -89,11 +89,13 @@ function accessOf ({ name, application, release, target, fallback, isTrial, snap
 function tagsOf (
   [{ ingress, plan }]: Claims, row: ResourceRow | undefined, access: ReleaseAccess, rollout: RolloutState
 ): ResourceRow['tags'] {
-  const { [FILED_USERS_TAG]: _former, ...others } = row?.tags ?? {}
+  const { [FILED_USERS_TAG]: _users, [ALLOW_OWNER_TAG]: _owner, ...others } = row?.tags ?? {}
   const filed = access.filedUsers(ingress)
+  const owner = supportsRuleOwners(rollout.snapshot.view) && access.allowOwnerOf(plan.service.name, ingress, row)
   // The balancers name this service as the cause of an outage.
   return {
-    ...others, [TAGS.app]: rollout.name, [TAGS.service]: plan.service.name, ...filed && { [FILED_USERS_TAG]: filed }
+    ...others, [TAGS.app]: rollout.name, [TAGS.service]: plan.service.name, ...filed && { [FILED_USERS_TAG]: filed },
+    ...owner && { [ALLOW_OWNER_TAG]: owner }
   }
 }
 
@@ -108,7 +110,7 @@ function planTakeover (
   const probe = ingress.redirect === undefined ? planProbe(ingress, wanted, rollout) : []
   if (step === 'switching') return [...probe, ...planRoute(claims, access, rollout)]
   if (step === 'testing' || own !== undefined || row === undefined) return probe
-  const fields = { definition: adopted(wanted, row), tags: tagsOf(claims, row, access, rollout) }
+  const fields = { definition: adopted(wanted, row), tags: tagsOf(claims, present, access, rollout) }
   return [...probe, change(row, fields, `${rollout.name} takes it over from ${row.tags[TAGS.app]}`)]
 }
 
@@ -126,7 +128,8 @@ function planRoute (claims: Claims, access: ReleaseAccess, rollout: RolloutState
     const fields = { definition, keys: [ingress.key], tags }
     return [create(ROUTE.name, ingress.route, fields, `${plan.service.name} has it`)]
   }
-  if (isDeepStrictEqual(definition, row.definition) && tags[FILED_USERS_TAG] === row.tags[FILED_USERS_TAG]) return []
+  const hasSameOwners = [FILED_USERS_TAG, ALLOW_OWNER_TAG].every(name => tags[name] === row.tags[name])
+  if (isDeepStrictEqual(definition, row.definition) && hasSameOwners) return []
   const reason = `${describe(definition)}${definition['hold'] === true ? '; requests wait while none serves' : ''}`
   return [change(row, { definition, tags }, reason, rollout.lastChangeOf(plan.replicas.map(replica => replica.row)))]
 }
