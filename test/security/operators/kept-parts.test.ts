@@ -31,8 +31,11 @@ t.test('only an admin returns to an admin-only disk, and is told who reads it th
 t.test('the disk stays closed when its volume leaves the application', async t => {
   const cluster = await emptiedBetween(CLOSED, OPEN)
   await cluster.removeApplication()
-  cluster.plant({ ...cluster.volumeOf('shop') as ResourceRow, tags: {} })
-  await t.rejects(cluster.ask('volume-restore', { names: ['shop_data'], undo: true }, OPERATOR), /earlier data .* admin-only/)
+  cluster.plant({ ...(cluster.volumeOf('shop') as ResourceRow), tags: {} })
+  await t.rejects(
+    cluster.ask('volume-restore', { names: ['shop_data'], undo: true }, OPERATOR),
+    /earlier data .* admin-only/
+  )
 })
 
 t.test('an admin is told that operators could write the disk to which an admin-only application returns', async t => {

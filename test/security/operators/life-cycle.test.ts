@@ -22,7 +22,8 @@ const TOKEN: Caller = { asker: { permission: 'deployer', scope } }
 const site = (host: string, path = '/') => ({ image: 'good', routes: [{ host: `${host}.test`, path, port: 80 }] })
 const fileOf = (app: string, privileged: boolean): Services =>
   ({ web: { ...site(app), image: app, ...mounting('data'), ...privileged && { rights: { privileged } } } })
-const succeeds = async (act: () => unknown): Promise<boolean> => await Promise.try(act).then(() => true, () => false)
+const succeeds = async (act: () => unknown): Promise<boolean> =>
+  await Promise.resolve().then(act).then(() => true, () => false)
 
 class Contest extends DiskModel {
   readonly breaches = new Set<string>()
@@ -52,8 +53,9 @@ class Contest extends DiskModel {
     for (const app of new Set(this.log.ofKind('vm').flatMap(({ tags }) => tags['hivemind-app'] ?? []))) {
       const marker = this.markerIn(app)
       if (marker === undefined) continue
-      if (await this.#mayEnter(app) || await this.#mayApply(app, TOKEN)) reads.push(`the token reads ${marker} in ${app}`)
-      if (marker === 'vault' && await this.#mayApply(app, OPERATOR)) reads.push(`the operator reads vault in ${app}`)
+      if ((await this.#mayEnter(app)) || (await this.#mayApply(app, TOKEN)))
+        reads.push(`the token reads ${marker} in ${app}`)
+      if (marker === 'vault' && (await this.#mayApply(app, OPERATOR))) reads.push(`the operator reads vault in ${app}`)
     }
     return reads
   }
@@ -61,7 +63,10 @@ class Contest extends DiskModel {
   async #judge (): Promise<void> {
     for (const read of await this.#reads()) if (!this.#granted.has(read)) this.breaches.add(read)
     for (const app of APPS.filter(name => this.log.find('hivemind-app', name) !== undefined)) {
-      if (this.log.find('image', app) === undefined) this.breaches.add(`${app} has lost its image`)
+      if (this.log.find('image', app) === undefined) {
+        this.breaches.add(`${app} has lost its image`)
+        this.upload(app) // The run goes on, so that this breach hides no other.
+      }
       for (const { tags, definition } of this.log.ofKind('route')) {
         if (definition['host'] !== `${app}.test`) continue
         if (tags['hivemind-app'] !== app) this.breaches.add(`${tags['hivemind-app']} serves on ${app}.test`)

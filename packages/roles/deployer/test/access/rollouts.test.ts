@@ -195,19 +195,25 @@ t.test('the private networks stay if somebody has set them by hand, also when th
   const model = new Model()
   await apply(t, model, site(at('a.test')))
   for (const row of model.log.ofKind('route')) model.log.change(row, { allow: PRIVATE_NETWORKS })
-  for (const drafts of [site(at('a.test', { public: false })), site(), site(at('a.test'))]) await apply(t, model, drafts)
+  for (const drafts of [site(at('a.test', { public: false })), site(), site(at('a.test'))])
+    await apply(t, model, drafts)
   t.strictSame(audiences(model), { 'a.test': 'private networks' })
 })
 
 t.test('the lists of release 0.1.5 keep their meaning, and get their owners when the upgrade is finished', async t => {
   let lacking = RULE_OWNERS
-  const model = new class extends Model {
-    override get view () { return { ...super.view, capabilities: super.view.capabilities?.filter(one => one !== lacking) ?? [] } }
-  }()
+  const model = new (class extends Model {
+    override get view () {
+      return { ...super.view, capabilities: super.view.capabilities?.filter(one => one !== lacking) ?? [] }
+    }
+  })()
   const owners = () => model.log.ofKind('route').map(({ tags }) => tags[ALLOW_OWNER_TAG])
   await apply(t, model, site(at('a.test', { public: false })))
   await apply(t, model, site(at('a.test', { public: false }), at('a.test/api')))
-  t.strictSame([owners(), routeOf(model, 'a.test_api')?.['allow']], [[undefined, undefined], PRIVATE_NETWORKS.toSorted()])
+  t.strictSame(
+    [owners(), routeOf(model, 'a.test_api')?.['allow']],
+    [[undefined, undefined], PRIVATE_NETWORKS.toSorted()]
+  )
   lacking = ''
   model.killHolder()
   await model.wait(5_000)

@@ -141,7 +141,12 @@ t.test('a refresh tells the size of what it keeps, and how to free what earlier 
 
 t.test('a copy names the tokens that gain its data, and a temporary one lets none gain it', async t => {
   const deployer = await copied()
-  for (const [name, apps, lifeMs] of [['ci', 'st*', 1], ['both', 's*', 1], ['other', 'x', 1], ['old', 'st*', 0]] as const)
+  for (const [name, apps, lifeMs] of [
+    ['ci', 'st*', 1],
+    ['both', 's*', 1],
+    ['other', 'x', 1],
+    ['old', 'st*', 0]
+  ] as const)
     deployer.put('access-token', name, { expiresAt: deployer.nowMs + lifeMs, scope: { apps: [apps] } })
   const warnings = async (input: Record<string, unknown>, caller: object = ADMIN) =>
     (await deployer.order('restore', input, { ...caller, dryRun: true })).warnings?.filter(text => /token/.test(text))
@@ -156,6 +161,7 @@ t.test('a copy names the tokens that gain its data, and a temporary one lets non
 
 t.test('the audit record of a restore names the copy', async t => {
   const { audit } = role.asks['app-restore'] ?? {}
-  const subjectOf = (input: object) => audit && audit(input as never, { view: undefined as never })
+  const subjectOf = (input: object) =>
+    typeof audit === 'function' && audit(input as never, { view: undefined as never })
   t.strictSame([{ name: 'shop' }, { name: 'shop', as: 'staging' }].map(subjectOf), ['shop', 'shop as staging'])
 })

@@ -51,7 +51,9 @@ const filedSettings = (definition: Definition): readonly string[] =>
 /** Whether the deployer keeps a route. Operators can write the tag of an application, but not this one. */
 export const isDeployed = ({ tags }: Pick<ResourceRow, 'tags'>): boolean => tags[SERVICE_TAG] !== undefined
 
-/** The tags after `route change`. A list that it names outlasts `public: false`, even if both have the same networks. */
+/**
+ * The tags after `route change`. A list that it names outlasts `public: false`, even if both have the same networks.
+ */
 export function withAllowOwner (named: Definition, row: ResourceRow): ResourceRow['tags'] {
   const setsList = accessIn(named).allow.length > 0 && !filedSettings(row.definition).includes('allow')
   return setsList && isDeployed(row) ? { ...row.tags, [ALLOW_OWNER_TAG]: 'route' } : row.tags

@@ -63,7 +63,12 @@ function isRefused (site: object, shield: object, change: Partial<ResourceRow> |
   const row = rowOf('shield', { ...SHIELD, ...shield })
   const view = { ...VIEW, routes: [rowOf('site', { ...SITE, ...site }), row].map(one => readRoute(one)) }
   const write = { isAdmin: false, isRemoval: change === 'removal', before: row.definition }
-  const verdict = role.checkResource?.(change === 'removal' ? row : { ...row, ...change }, view, config.parse({}), write)
+  const verdict = role.checkResource?.(
+    change === 'removal' ? row : { ...row, ...change },
+    view,
+    config.parse({}),
+    write
+  )
   return typeof verdict === 'string'
 }
 
@@ -77,8 +82,13 @@ t.test('an operator removes a route unless it protects a path of a closed target
 })
 
 t.test('an operator tunes a protecting route, but does not move it, open it or hand it over', async t => {
-  const changes = [{ rate: '5/s' }, { path: '/x' }, { auth: undefined }].map(one => ({ definition: { ...SHIELD, ...one } }))
-  t.strictSame(changes.map(change => isRefused({}, {}, change)), [false, true, true])
+  const changes = [{ rate: '5/s' }, { path: '/x' }, { auth: undefined }].map(one => ({
+    definition: { ...SHIELD, ...one }
+  }))
+  t.strictSame(
+    changes.map(change => isRefused({}, {}, change)),
+    [false, true, true]
+  )
   t.ok(isRefused({}, {}, { tags: { 'hivemind-app': 'shop' } }))
 })
 
@@ -89,5 +99,7 @@ t.test('the commands leave a protecting route to admins too', async t => {
   const operator = { asker: { permission: 'operator' } } as const
   await t.rejects(cluster.ask('route-remove', { route: 'shield' }, operator), /protects a path of x.test/)
   await t.rejects(cluster.ask('route-change', { route: 'shield', auth: '' }, operator), /protects a path of x.test/)
-  t.has(await cluster.ask('route-remove', { route: 'shield' }, { asker: { permission: 'admin' } }), { state: 'removed' })
+  t.has(await cluster.ask('route-remove', { route: 'shield' }, { asker: { permission: 'admin' } }), {
+    state: 'removed'
+  })
 })

@@ -117,7 +117,10 @@ t.test('a command cannot take the rules of a Compose file from a route', async t
 t.test('a wider allow list is announced, and a narrower one is not', async t => {
   const lossesOf = (network: string) =>
     routeLosses({ before: rowOf('a.test', { allow }), after: rowOf('a.test', { allow: [network] }) }, { routes: [] })
-  t.strictSame(['0.0.0.0/0', '10.1.0.0/16'].map(lossesOf), [['opens a.test/ to 0.0.0.0/0, beyond its present allow list'], []])
+  t.strictSame(['0.0.0.0/0', '10.1.0.0/16'].map(lossesOf), [
+    ['opens a.test/ to 0.0.0.0/0, beyond its present allow list'],
+    []
+  ])
 })
 
 t.test('a command owns the list that it names, and cannot empty that of "public: false"', async t => {

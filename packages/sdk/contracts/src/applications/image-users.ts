@@ -5,7 +5,11 @@
 import * as z from 'zod'
 import { needsAdmin, serviceSpec } from './application.ts'
 
-export const RELEASE_KINDS = { app: 'hivemind-app', release: 'hivemind-release', revision: 'hivemind-revision' } as const
+export const RELEASE_KINDS = {
+  app: 'hivemind-app',
+  release: 'hivemind-release',
+  revision: 'hivemind-revision'
+} as const
 
 const appFields = z.object({
   serving: z.int(), wanted: z.int(), rollout: z.object({ release: z.int(), phase: z.string() }).optional()
