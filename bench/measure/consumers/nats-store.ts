@@ -15,7 +15,7 @@ import { plainEnvironment, SERVER_PATH } from '../processes.ts'
 import { BATCH_EVENTS, type EventStore } from './event-store.ts'
 
 const STREAM = 'bench'
-const READER = join(import.meta.dirname, 'nats-reader.ts')
+const READER = join(import.meta.dirname, './nats-reader.ts')
 
 interface Server { readonly name: string, readonly address: string, readonly pid: number }
 

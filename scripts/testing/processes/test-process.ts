@@ -24,7 +24,7 @@ const NODE_OPTIONS = [
   '--liftoff-only',
   `--import=${import.meta.resolve('../loader.ts')}`
 ]
-const SHARED_MAIN = join(import.meta.dirname, 'shared-main.ts')
+const SHARED_MAIN = join(import.meta.dirname, './shared-main.ts')
 
 /** The processes of one worker, which runs one file at a time. */
 export class WorkerProcesses {

@@ -20,6 +20,7 @@ export const CONSUMING_ROLES = ['ledger', 'mailer', 'cache'] as const
 export const CONSUMERS: readonly string[] = ['ledger', 'mailer', ...NODES.map(node => `cache on ${node}`)]
 export const RETAINED_ENTRIES = 6_000
 export const LOOPBACK = '127.0.0.1'
+const ROLE_FILES = ['./roles/ledger.ts', './roles/mailer.ts', './roles/cache.ts', './roles/till.ts']
 
 export class Site {
   readonly network: Network
@@ -47,8 +48,8 @@ export class Site {
     const host = this.network.ip('db')
     await this.proxy.listen(host)
     await Promise.all(NODES.map(node => setRetention(this.fleet, node, RETAINED_ENTRIES)))
-    for (const role of [...CONSUMING_ROLES, 'till']) {
-      const source = { type: 'path', at: join(import.meta.dirname, 'roles', `${role}.ts`) } as const
+    for (const file of ROLE_FILES) {
+      const source = { type: 'path', at: join(import.meta.dirname, file) } as const
       const { client } = await this.fleet.leader()
       await client.call('role-enable', { body: { source, config: { host } } }, { deadlineMs: 60_000 })
     }
