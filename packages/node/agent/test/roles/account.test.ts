@@ -87,6 +87,7 @@ function runRole (t: Test, dataDirectory: string, over: Partial<Role>, code: str
     topics: () => new Map(), publish: () => {}, publishFacts: () => {},
     hostFacts: () => null, endedGrants: () => [], catchUp: async () => true, silentMs: async () => null,
     calls: new PeerCalls(), behindNat: () => new Map(), storage: { wal: {}, db: {} } as never,
+    events: {} as never, appliedIndex: {} as never,
     readSecret: async () => { throw new Error('there are no secrets') },
     writeSecret: async () => { throw new Error('there are no secrets') },
     broadcasts: { send: async () => 0, listen: () => () => {} },

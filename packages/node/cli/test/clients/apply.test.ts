@@ -104,7 +104,7 @@ t.test('a release that waits as a canary is a success only with --canary', async
 t.test('before data is deleted, a person is asked, and a script is warned', async t => {
   const answers = { 'role-ask': () => answer({ ...PLAN, losses: ['what web has written to /data'] }) }
   const refused = await apply(t, answers, [], { typed: 'no\n' })
-  t.match(refused, { exit: 6, err: /This will delete what web has written/ })
+  t.match(refused, { exit: 6, err: /this deletes what web has written to \/data\nThis will delete that data of shop/ })
   t.same(ordersIn(refused.asked), [])
   t.match(await apply(t, answers), { exit: 0, err: /warning: this deletes what web has written/ })
 })
