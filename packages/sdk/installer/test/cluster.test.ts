@@ -5,6 +5,7 @@ import type { Tools } from '../src/machine/machine.ts'
 import { SURVEY_SCRIPT } from '../src/machine/survey.ts'
 import { openHttpsPort } from '../src/setup/access.ts'
 import { prepareSetup } from '../src/setup/prepare.ts'
+import { upgradePlanText } from '../src/upgrade/plan.ts'
 import { prepareUpgrade } from '../src/upgrade/rolling-upgrade.ts'
 import { member } from './machines.ts'
 
@@ -33,16 +34,21 @@ const surveyOf = (name: string, { address, node, cpu = 'amd64', hasPackage = nod
   ...node === undefined ? [] : [`member.json {"cluster":"${KNOWN.id}","id":"${idOf(node)}"}`]
 ].join('\n')
 
-function toolsFor (hosts: Hosts): Tools {
+const ROLE = { name: 'till', holders: 1, actions: [] }
+const JOB = { name: 'nightly', paused: false, task: { role: 'till', action: 'count', members: [], any: false } }
+
+function toolsFor (hosts: Hosts, release = '0.1.4'): Tools {
   async function run (name: string, script: string, options?: { onLine?: (line: string) => void }): Promise<string> {
     const host = hosts[name]
     if (host === undefined) throw new Error(`${name}: no route`)
     if (script === SURVEY_SCRIPT) return surveyOf(name, host)
-    if (script.includes('dpkg-deb')) return 'hivemind 0.1.4 amd64'
+    if (script.includes('dpkg-deb')) return `hivemind ${release} amd64`
     if (script.includes('apt-get')) return ''
     options?.onLine?.('listening')
     if (script.includes('perl')) return '0 open\n1 open'
     if (host.lists === undefined) throw new Error(`${name}: no agent`)
+    if (/role\W+list/.test(script)) return JSON.stringify({ items: [ROLE] })
+    if (/cron\W+list/.test(script)) return JSON.stringify({ items: [JOB] })
     return JSON.stringify({ items: host.lists, item: { remaining: [] } })
   }
   return { ssh: { run, signal: new AbortController().signal }, reporter: { hint () {}, step () {} } } as never
@@ -53,8 +59,10 @@ const setup = (destinations: readonly string[], hosts: Hosts, known = KNOWN, nee
   needsContext, ownsContext: true, tokenName: 'setup-run', silentGateway: undefined, owesKey: false
 }, toolsFor(hosts))
 
-const upgrade = (destinations: readonly string[], hosts: Hosts) => prepareUpgrade(
-  { destinations, known: KNOWN, packageFiles: [import.meta.filename], checkout: null, waitMs: 0 }, toolsFor(hosts))
+const upgrade = (destinations: readonly string[], hosts: Hosts, release?: string) => prepareUpgrade(
+  { destinations, known: KNOWN, packageFiles: [import.meta.filename], checkout: null, waitMs: 0 },
+  toolsFor(hosts, release)
+)
 
 t.test('the package and the join token come from a voter, also if a plain node says that it votes', async t => {
   const liar = { ...e, lists: MEMBERS.map(one => ({ ...one, wanted: 'voter' })) }
@@ -72,6 +80,14 @@ t.test('a machine that joins a cluster keeps its own package, and gives it to no
 
 t.test('an upgrade takes its order and its backup from a voter', async t => {
   t.equal((await upgrade(['e'], { a, e })).cluster.seed.destination, 'a')
+})
+
+t.test('only the plan of an upgrade that brings 0.1.6 names the jobs that will prevent a rollback', async t => {
+  const { plan, release, warnings } = await upgrade([], { a, e }, '0.1.6')
+  t.match(upgradePlanText(plan, release, warnings), /^warning: .* prevents a rollback.*: nightly\./m)
+  t.strictSame((await upgrade([], { a, e }, '0.1.5')).warnings, [])
+  const lists = MEMBERS.map(one => ({ ...one, version: '0.1.6' }))
+  t.strictSame((await upgrade([], { a: { ...a, lists }, e }, '0.1.7')).warnings, [])
 })
 
 t.test('a plain node does not stand in for a voter, even with its ID and address', async t => {

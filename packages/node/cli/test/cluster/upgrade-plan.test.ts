@@ -4,7 +4,8 @@
 import type { ControlPlanePeer, Member } from '@hivemind/api'
 import t from 'tap'
 import { planUpgrade } from '../../src/cluster/upgrade-plan.ts'
-import { member, peer, status } from '../answering.ts'
+import { type Asked, member, peer, status } from '../answering.ts'
+import { job, answers as usualAnswers } from '../route-answers.ts'
 import { withAgent } from '../with-agent.ts'
 
 const LEADER = { degraded: false, leader: { id: '12D3Kooa', name: 'a' } }
@@ -55,4 +56,29 @@ t.test('the command shows who runs what, what is next and what is held back', as
   t.match(out, /0\.1\.0 +1 +b\n0\.1\.1 +2 +a, c\n[\s\S]*next +upgrade b \(voter\) to 0\.1\.1; the last one/)
   t.match(out, /held back +moving processes, until b run 0\.1\.1/)
   t.match(out, /needs +0\.1\.1 for secrets, since entry 812/)
+})
+
+t.test('the command names the jobs and actions that will prevent a rollback, while one is possible', async t => {
+  const { item: role } = (usualAnswers['role-show']?.({} as Asked) ?? {}) as { readonly item: object }
+  const actions = [{ name: 'fill', about: '', repeatable: true }, { name: 'pay', about: '', repeatable: false }]
+  const roles = [{ ...role, name: 'pages', holders: 1, actions: [] }, { ...role, name: 'web', holders: 0, actions }]
+  const jobOf = (name: string, task = {}) => ({ ...job, name, task: { ...job.task, any: false, ...task } })
+  const jobs = [
+    jobOf('follows'), { ...jobOf('paused'), paused: true }, jobOf('any', { any: true }),
+    jobOf('named', { members: ['a'] }), jobOf('tagged', { selector: 'ssd' }), jobOf('everywhere', { role: 'web' }),
+    jobOf('pays', { role: 'web', action: 'pay' })
+  ]
+  async function namesFor (target: string, needed: string): Promise<unknown> {
+    const answers = {
+      'role-list': () => ({ items: roles }),
+      'cron-list': () => ({ items: jobs }),
+      'status': () => ({ item: status({ neededReleases: [{ version: needed, feature: 'secrets', index: 8 }] }) })
+    }
+    const { exit, out } = await withAgent(t, answers, ['upgrade', 'status', '--to', target])
+    t.equal(exit, 0)
+    return [...out.matchAll(/^warning .* finish: (.*)\. To keep/gm)].map(([, names]) => names)
+  }
+  t.strictSame(await namesFor('0.1.6', '0.1.1'), ['follows, pays', 'web pay'])
+  t.strictSame(await namesFor('0.1.5', '0.1.1'), [])
+  t.strictSame(await namesFor('0.1.6', '0.1.6'), [])
 })

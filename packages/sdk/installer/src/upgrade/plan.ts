@@ -66,12 +66,15 @@ function refusalsOf ({ member: { version }, machine }: UpgradeNode, release: Rel
 
 const originsOf = ({ sources }: Release): string => [...new Set(sources.map(({ origin }) => origin))].join(', ')
 
-export const upgradePlanText = ({ nodes, voters }: UpgradePlan, release: Release): string => [
+export const upgradePlanText = (
+  { nodes, voters }: UpgradePlan, release: Release, warnings: readonly string[] = []
+): string => [
   `Save a backup in ${BACKUP_DIR} on a node, and then install hivemind ${release.version} ` +
     `(${originsOf(release)}) in this order:`,
   ...nodes.map(({ member, machine: { destination, survey } }) =>
     `  ${member.name} (${destination}), ${survey.isUpgrading ? 'where an earlier run has stopped' : `from ${survey.version}`}`),
   'Each agent restarts, while its guests and load balancer keep running. Meanwhile its name server is silent, and ' +
     'its floating addresses leave it.',
-  ...voters < 3 ? ['note: with fewer than three voters, the cluster accepts no changes while a voter restarts'] : []
+  ...voters < 3 ? ['note: with fewer than three voters, the cluster accepts no changes while a voter restarts'] : [],
+  ...warnings.map(warning => `warning: ${warning}`)
 ].join('\n')

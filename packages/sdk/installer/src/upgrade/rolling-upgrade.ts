@@ -13,6 +13,7 @@ import { quoted } from '../machine/ssh.ts'
 import { STATE_DIR } from '../machine/survey.ts'
 import { faultsOf, obstacleOf, readHealth } from './health.ts'
 import { BACKUP_DIR, planUpgrade, type Release, type UpgradeNode, type UpgradePlan } from './plan.ts'
+import { hasTaskFailover, readRollbackWarnings } from './rollback.ts'
 
 export interface UpgradeRequest {
   /** Nodes that ssh reaches in another way than this computer remembers. */
@@ -29,6 +30,7 @@ export interface Upgrade {
   readonly cluster: Cluster
   readonly release: Release<PackageSource>
   readonly plan: UpgradePlan<Machine>
+  readonly warnings: readonly string[]
   readonly waitMs: number
 }
 
@@ -65,7 +67,9 @@ export async function prepareUpgrade (request: UpgradeRequest, tools: Tools): Pr
   const members = cluster.members.toSorted((one, other) => remaining.indexOf(one.name) - remaining.indexOf(other.name))
   const plan = planUpgrade(members, cluster.machines, release)
   if (plan.refusals.length > 0) throw refusal(...cluster.failures, ...plan.refusals)
-  return { cluster, release, plan, waitMs }
+  const bringsFailover = hasTaskFailover(release.version) && members.some(({ version }) => !hasTaskFailover(version))
+  const warnings = bringsFailover ? await readRollbackWarnings(cluster.seed) : []
+  return { cluster, release, plan, warnings, waitMs }
 }
 
 /** @throws {HivemindError} HIVE_INSTALL_UPGRADE_STOPPED with the way back, or HIVE_INSTALL_FAILED if none is needed */

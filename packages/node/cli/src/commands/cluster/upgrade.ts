@@ -1,5 +1,5 @@
 /** `hivemind upgrade`: shows, performs and finishes a rolling upgrade. */
-import type { Member, Status } from '@hivemind/api'
+import type { Client, Member, Status } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand, errorOf, usageError } from '@hivemind/command'
 import { announce } from '@hivemind/command/input'
@@ -33,9 +33,10 @@ export const upgradeStatus = defineCommand({
       ])
       const plan = planUpgrade(status, members, peers, to)
       const { heldBack = [], neededReleases = [] } = status
+      const warnings = await readWarnings(client, plan.target, neededReleases)
       return {
-        kind: 'UpgradeStatus', item: { ...plan, heldBack, neededReleases }, meta,
-        text: (style: Style) => planText(plan, { heldBack, neededReleases }, style)
+        kind: 'UpgradeStatus', item: { ...plan, heldBack, neededReleases, warnings }, meta,
+        text: (style: Style) => planText(plan, { heldBack, neededReleases, warnings }, style)
       }
     })
   }
@@ -44,9 +45,20 @@ export const upgradeStatus = defineCommand({
 interface Features {
   readonly heldBack: NonNullable<Status['heldBack']>
   readonly neededReleases: NonNullable<Status['neededReleases']>
+  readonly warnings: readonly string[]
 }
 
-function planText (plan: UpgradePlan, { heldBack, neededReleases }: Features, style: Style): string {
+/** What will prevent a rollback by itself, unless the log prevents it already. */
+async function readWarnings (
+  client: Client, target: string, needed: Features['neededReleases']
+): Promise<readonly string[]> {
+  const { hasTaskFailover, rollbackWarnings } = await import('@hivemind/installer')
+  if (!hasTaskFailover(target) || needed.some(({ version }) => hasTaskFailover(version))) return []
+  const [roles, jobs] = await Promise.all([client.call('role-list'), client.call('cron-list')])
+  return rollbackWarnings(roles.items, jobs.items)
+}
+
+function planText (plan: UpgradePlan, { heldBack, neededReleases, warnings }: Features, style: Style): string {
   const { versions } = plan
   const table = renderTable({
     columns: [{ title: 'VERSION' }, { title: 'COUNT', right: true }, { title: 'NODES', cut: true }],
@@ -56,7 +68,8 @@ function planText (plan: UpgradePlan, { heldBack, neededReleases }: Features, st
   const needed = neededReleases.map(({ version, feature, index }) => `${version} for ${feature}, since entry ${index}`)
   return [table, '', fields(style, [
     ['next', nextText(plan)], ['held back', waiting.length === 0 ? 'nothing' : waiting.join('; ')],
-    ...needed.length === 0 ? [] : [['needs', needed.join('; ')] as const]
+    ...needed.length === 0 ? [] : [['needs', needed.join('; ')] as const],
+    ...warnings.map(warning => ['warning', warning] as const)
   ])].join('\n')
 }
 
@@ -106,7 +119,7 @@ export const upgradeRun = defineCommand({
       const upgrade = await prepareUpgrade(request, tools)
       const { plan, plan: { leftToPools }, release, release: { version } } = upgrade
       const [nodes, dryRun] = [plan.nodes.map(({ member }) => member.name), options['dry-run']]
-      if (nodes.length > 0 && await confirmPlan(context, upgradePlanText(plan, release), options))
+      if (nodes.length > 0 && await confirmPlan(context, upgradePlanText(plan, release, upgrade.warnings), options))
         await performUpgrade(upgrade, tools)
       const done = dryRun ? 'dry run: nothing was changed' : `upgraded ${nodes.join(', ')} to ${version}`
       context.output.show({
