@@ -23,7 +23,9 @@ import { errorOf } from '../errors.ts'
 import { OutcomeRecord } from '../history/outcome-record.ts'
 import { OutcomeStore } from '../history/outcome-store.ts'
 import { CODE_DIRECTORY } from '../processes/account.ts'
-import { accessRevocations, type ForcedEntry, forceConfiguration } from '../recovery/forced-configuration.ts'
+import {
+  accessRevocations, type ForcedEntry, forceConfiguration, tasksToCancel
+} from '../recovery/forced-configuration.ts'
 import { ArchiveStore } from '../roles/code/archive-store.ts'
 import { type RestoredSecrets, restoreSecrets } from '../secrets/keyring.ts'
 import { DataDirectory } from '../storage/data-directory.ts'
@@ -167,6 +169,7 @@ async function buildIn (
       lineage: nextLineage(control.lineage, mark),
       term: toTerm(control.appliedTerm + 1),
       revocations: accessRevocations(now), // The entry of a restore drops the join tokens itself.
+      cancelledTasks: tasksToCancel(now),
       reason, actor, at
     })
     const settings = { name, listen, advertise, start: { type: 'init', cluster: cluster.name } }

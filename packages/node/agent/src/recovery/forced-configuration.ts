@@ -2,15 +2,16 @@
  * The forced configuration: two entries with which a cluster continues after it lost its quorum.
  *
  * If the cluster may continue from an older state, nobody can tell which revocations of tokens were lost, so all tokens
- * are revoked. All entries go into one log in a single write, so either the new history begins or nothing has changed.
+ * are revoked. Nor can anybody tell which open tasks have run since, so those that must not run twice are cancelled.
+ * All entries go into one log in a single write, so either the new history begins or nothing has changed.
  */
 import { randomBytes } from 'node:crypto'
 import {
   type Epoch, HivemindError, type Index, type NodeId, type Term, index as toIndex, type WallMs
 } from '@hivemind/base'
 import {
-  allTokens, type Claim, type Control, type Draft, type EntryBodies, type Envelope, endOfToken, exportState,
-  importState, step
+  ANY_HOLDER, allTokens, type Claim, type Control, type Draft, type EntryBodies, type Envelope, endOfToken, exportState,
+  importState, isRepeatable, rowKey, step
 } from '@hivemind/control'
 import type { Wal } from '@hivemind/wal'
 import { encodeEnvelope } from '@hivemind/wire'
@@ -27,6 +28,7 @@ export interface ForcedConfiguration {
   readonly term: Term
   /** Entries that end tokens. They follow in the same write, so no agent starts with a token that was revoked. */
   readonly revocations: ReadonlyArray<Pick<Envelope, 'type' | 'body'>>
+  readonly cancelledTasks: readonly string[]
   readonly reason: string
   readonly actor: string
   readonly at: WallMs
@@ -40,6 +42,7 @@ export interface ForcedEntry {
   readonly txid: string
   /** Number of tokens that it ended. */
   readonly revoked: number
+  readonly cancelledTasks: readonly string[]
 }
 
 /**
@@ -51,7 +54,7 @@ export interface ForcedEntry {
 export async function forceConfiguration (
   wal: Wal, control: Control, forced: ForcedConfiguration
 ): Promise<ForcedEntry> {
-  const { term, survivor } = forced
+  const { term, survivor, cancelledTasks } = forced
   const first = toIndex(wal.last().index + 1)
   const txid = randomBytes(8).toString('hex')
   const envelopes = envelopesOf(control.epoch, forced, txid)
@@ -62,7 +65,7 @@ export async function forceConfiguration (
       ({ index: toIndex(first + at), term, kind: kindAt(at), payload: encodeEnvelope(envelope) }))
   })
   const { epoch, lineage } = after
-  return { index: toIndex(first + 1), term, epoch, lineage, txid, revoked: forced.revocations.length }
+  return { index: toIndex(first + 1), term, epoch, lineage, txid, revoked: forced.revocations.length, cancelledTasks }
 }
 
 const kindAt = (place: number): 'configuration' | 'command' => place === 0 ? 'configuration' : 'command'
@@ -73,10 +76,12 @@ function envelopesOf (from: Epoch, forced: ForcedConfiguration, txid: string): r
   const voters = { voters: [survivor.id], learners: [...others].sort() }
   const recovered: EntryBodies['cluster-recovered'] =
     { how, plan, from, lineage, survivor, voters: [survivor.id, ...others].sort(), lost }
+  const cancellations = forced.cancelledTasks.map(task => ({ type: 'task-cancelled', body: { task } }))
+  const following = [...forced.revocations, ...cancellations]
   return [
     { ...metadata, type: 'voters-changed', body: voters },
     { ...metadata, type: 'cluster-recovered', body: recovered },
-    ...forced.revocations.map(content => ({ ...metadata, txid: randomBytes(8).toString('hex'), ...content }))
+    ...following.map(content => ({ ...metadata, txid: randomBytes(8).toString('hex'), ...content }))
   ]
 }
 
@@ -101,3 +106,22 @@ export const accessRevocations = (control: Control): readonly Content[] =>
 export const joinRevocations = ({ tokens }: Control, now: WallMs): readonly Content[] => [...tokens.values()]
   .filter(({ revoked, usesLeft, expiresAt }) => !revoked && usesLeft > 0 && expiresAt > now)
   .map(({ id }) => ({ type: 'token-revoked', body: { id } }))
+
+/**
+ * The open tasks that a new holder could run again although their action is not repeatable, with those behind them in
+ * their queues, in order. A task for a lost node ends by itself, and so does an attempt that was begun with `once`.
+ */
+export function tasksToCancel (control: Control): readonly string[] {
+  const ids: string[] = []
+  const queues = new Set<string>()
+  for (const [id, open] of control.pending) {
+    const task = control.tasks.get(id)
+    if (task === undefined || !open.has(ANY_HOLDER)) continue
+    const row = control.ledger.get(rowKey(id, ANY_HOLDER))
+    if (row?.state === 'begun' && row.once) continue
+    if (isRepeatable(control, task) && !queues.has(task.queue)) continue
+    ids.push(id)
+    if (task.queue !== '') queues.add(task.queue)
+  }
+  return ids
+}

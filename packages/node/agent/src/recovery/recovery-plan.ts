@@ -11,7 +11,9 @@ import { decodeEnvelope } from '@hivemind/wire'
 import { errorOf } from '../errors.ts'
 import { clearQuarantine } from '../storage/rejoin.ts'
 import { VERSION } from '../version.ts'
-import { accessRevocations, type ForcedEntry, forceConfiguration, joinRevocations } from './forced-configuration.ts'
+import {
+  accessRevocations, type ForcedEntry, forceConfiguration, joinRevocations, tasksToCancel
+} from './forced-configuration.ts'
 import { type Survey, surveyMembers } from './member-survey.ts'
 import { openSurvivor, readReport, type Survivor } from './survivor.ts'
 
@@ -107,10 +109,11 @@ async function writePlan (
   const { id, name, addresses } = member
   const at = wallMs(Date.now())
   const revocations = plan.maybeLost.possible ? [...accessRevocations(control), ...joinRevocations(control, at)] : []
+  const cancelledTasks = plan.maybeLost.possible ? tasksToCancel(control) : []
   const written = await forceConfiguration(wal, control, {
     how: 'recovery', plan: hash, survivor: { id, name, addresses, version: VERSION }, lineage: plan.lineage.to,
     others: plan.voters.map(one => one.id).filter(one => one !== id), lost: plan.lost.map(one => one.id),
-    term: plan.term, revocations, reason, actor, at
+    term: plan.term, revocations, cancelledTasks, reason, actor, at
   })
   // The plan accounts for entries that the damaged log has lost, so the log counts as repaired.
   if (wal.restored.repair !== null) await wal.setRepaired()

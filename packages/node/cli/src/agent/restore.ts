@@ -111,6 +111,7 @@ export function showRestored (context: Context, kind: string, restored: Restored
       ])
   })
   if (context.output.form !== 'table') return
+  warnOfCancelled(context, written.cancelledTasks)
   if (dryRun) return context.progress.hint('(dry run: nothing was changed)')
   if (restored.pid === undefined) context.progress.hint(`next: hivemind agent start --data-dir ${shellWord(dataDir)}`)
   explainRevoked(context, written.revoked, dataDir)
@@ -145,11 +146,18 @@ export function explainRevoked ({ progress }: Pick<Context, 'progress'>, tokens:
     `"hivemind person list" for people who were removed since, then let an admin in: hivemind person link NAME --data-dir ${shellWord(dataDir)}`)
 }
 
-/** The entry with which a recovery or a restore begins, and how many tokens it has ended. */
+export function warnOfCancelled ({ progress }: Pick<Context, 'progress'>, tasks: readonly string[]): void {
+  if (tasks.length === 0) return
+  progress.print(`warning: this cancels the tasks ${tasks.join(', ')}. They may have run in the lost part of the ` +
+    'log, and are not repeatable, or are queued behind such a task. For each that has not run: hivemind task retry ID')
+}
+
+/** The entry with which a recovery or a restore begins, and the tokens and tasks that it has ended. */
 export interface ForcedEntry {
   readonly index: number
   readonly term: number
   readonly epoch: number
   readonly txid: string
   readonly revoked: number
+  readonly cancelledTasks: readonly string[]
 }

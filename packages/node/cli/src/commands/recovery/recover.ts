@@ -11,7 +11,7 @@ import { defineCommand, usageError } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import { localActor, runOffline } from '@hivemind/command/local-agent'
 import { fields, formatCount, paint, reasonOption, type Style, yesOption } from '@hivemind/command/output'
-import { explainRevoked, type ForcedEntry } from '../../agent/restore.ts'
+import { explainRevoked, type ForcedEntry, warnOfCancelled } from '../../agent/restore.ts'
 import { adviseRotation } from '../../cluster/voters.ts'
 
 interface Report {
@@ -165,6 +165,7 @@ export const recoverApply = defineCommand({
     if (context.output.form !== 'table') return EXIT.ok
     context.progress.hint(`next: hivemind agent start --data-dir ${shellWord(directory)}; then the other survivors, and each ` +
       `node that the plan or hivemind status names, with --peer and the address of ${survivor}`)
+    warnOfCancelled(context, written?.cancelledTasks ?? [])
     explainRevoked(context, written?.revoked ?? 0, directory)
     adviseRotation(context, 'each excluded voter')
     return EXIT.ok
