@@ -7,7 +7,7 @@ import { HivemindError, index, type NodeId, nodeId } from '@hivemind/base'
 import { type Member, start } from '@hivemind/control'
 import t from 'tap'
 import type { CallHandler } from '../../src/calls/peer-calls.ts'
-import { EventReader } from '../../src/history/event-reader.ts'
+import { EventReader } from '../../src/events/event-reader.ts'
 import { OutcomeStore } from '../../src/history/outcome-store.ts'
 import { append, eventEntries, newDb, newWal, type Test } from '../fixtures/disk.ts'
 

@@ -8,8 +8,8 @@
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
 import type { Checkpoint, Consumer, ConsumerSpec } from '@hivemind/control'
 import type { ConsumerOutcome } from '@hivemind/role/protocol'
-import type { Events } from '../../history/event-reader.ts'
-import type { EventBatch, LoggedEvent } from '../../history/local-events.ts'
+import type { Events } from '../../events/event-reader.ts'
+import type { EventBatch, LoggedEvent } from '../../events/local-events.ts'
 import type { ConsumerStatus } from '../process/local-status.ts'
 import { type CheckpointStore, CheckpointWriter, standingOf } from './checkpoints.ts'
 import {

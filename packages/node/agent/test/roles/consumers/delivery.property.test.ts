@@ -6,7 +6,7 @@
 import { setImmediate as settle } from 'node:timers/promises'
 import { draw, type Index, nodeId, prng, type RandomSource } from '@hivemind/base'
 import t from 'tap'
-import type { LoggedEvent } from '../../../src/history/local-events.ts'
+import type { LoggedEvent } from '../../../src/events/local-events.ts'
 import { type CallOutcome, Delivery } from '../../../src/roles/consumers/delivery.ts'
 import { MemoryLog } from './memory-log.ts'
 

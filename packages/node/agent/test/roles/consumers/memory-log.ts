@@ -5,7 +5,7 @@ import {
   type Consumer, type ConsumerSpec, type EntryBodies, type EntryType, type Outcome, start, step
 } from '@hivemind/control'
 import { draftOf } from '../../../src/calls/drafts.ts'
-import type { EventBatch, EventQuery, LoggedEvent } from '../../../src/history/local-events.ts'
+import type { EventBatch, EventQuery, LoggedEvent } from '../../../src/events/local-events.ts'
 import { type Place, positionOf, readPosition } from '../../../src/history/position.ts'
 import { AppliedIndex } from '../../../src/storage/applied-index.ts'
 import { MANIFEST } from '../../http/fixtures/applied.ts'

@@ -4,8 +4,8 @@ import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
 import { eventIn } from '@hivemind/control'
 import type { StoredEntry, Wal } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
-import type { OutcomeRecord } from './outcome-record.ts'
-import { type Place, POSITION_HASH_BYTES, positionIn, positionOf } from './position.ts'
+import type { OutcomeRecord } from '../history/outcome-record.ts'
+import { type Place, POSITION_HASH_BYTES, positionIn, positionOf } from '../history/position.ts'
 
 export interface LoggedEvent {
   readonly position: string

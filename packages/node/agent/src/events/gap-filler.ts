@@ -4,8 +4,8 @@
  */
 import { index as toIndex } from '@hivemind/base'
 import type { Wal } from '@hivemind/wal'
+import type { OutcomeStore } from '../history/outcome-store.ts'
 import type { Logger } from '../os/logging.ts'
-import type { OutcomeStore } from './outcome-store.ts'
 import type { VoterLogs } from './voter-logs.ts'
 
 const RETRY = { firstMs: 250, maxMs: 60_000 } as const

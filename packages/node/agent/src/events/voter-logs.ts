@@ -8,9 +8,9 @@ import { isShutOut, isUnreachable } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import { lacksCall } from '../compat.ts'
+import { type OutcomeRecord, type Outcomes, readOutcomes } from '../history/outcome-record.ts'
+import { type Place, readPosition } from '../history/position.ts'
 import type { EventBatch, EventQuery, LocalEvents, LoggedEvent } from './local-events.ts'
-import { type OutcomeRecord, type Outcomes, readOutcomes } from './outcome-record.ts'
-import { type Place, readPosition } from './position.ts'
 
 const CALL = 'log-history'
 const ANSWER_MS = 7_000
