@@ -29,7 +29,12 @@ export interface EventQuery {
 export interface EventBatch { readonly events: LoggedEvent[], readonly scanned: Place }
 
 /** These limit the time for which one read occupies the agent, however few entries match. */
-const SCAN = { entriesMax: 8_192, bytesMax: 4 * 1024 * 1024, chunkBytes: 512 * 1024 } as const
+const SCAN = { entriesMax: 8_192, bytesMax: 4 * 1024 * 1024 } as const
+/**
+ * Less than a socket takes at once. The event loop turns between two chunks, and sends more of the previous batch, so
+ * a role can apply that batch while this one is read.
+ */
+const CHUNK_BYTES = 128 * 1024
 
 export class LocalEvents {
   readonly #wal: Wal
@@ -68,7 +73,7 @@ export class LocalEvents {
       this.#expectEntriesAfter(scan.index)
       const from = toIndex(scan.index + 1)
       const last = toIndex(Math.min(end, scan.index + scan.wantedEntries()))
-      const entries = this.#wal.readCached(from, last) ?? await this.#wal.read(from, last, SCAN.chunkBytes)
+      const entries = this.#wal.readCached(from, last) ?? await this.#wal.read(from, last, CHUNK_BYTES)
       if (entries.length === 0) break
       scan.take(entries)
     }
