@@ -142,15 +142,20 @@ async function measureDelay (stores: readonly EventStore[]): Promise<void> {
   limits.push({ what: 'delay, at most twice a lone write', ratio, isMet: ratio <= 2 })
 }
 
+/** V8 enlarges its young generation with the work that it has done, so both backlogs get the same work in all. */
 async function peakBytesFor (store: HivemindStore, count: number): Promise<number> {
   await fill(store, count)
   const agent = await store.restartFollower()
   await waitForRest(store)
-  const { peakBytes: ofRole } = await read(store, 'backlog', count)
+  const atStart = peakResidentBytes(agent)
+  let ofRole = 0
+  for (let done = 0; done < 10 * smallBacklog; done += count)
+    ofRole = Math.max(ofRole, (await read(store, 'backlog', count)).peakBytes)
   const ofAgent = peakResidentBytes(agent)
   rows.push(
     { what: `peak MB of the agent, catching up on ${count}`, figures: [ofAgent / 1e6] },
-    { what: 'the same of the role', figures: [ofRole / 1e6] }
+    { what: 'of that, before the first reader', figures: [atStart / 1e6] },
+    { what: 'peak MB of the role', figures: [ofRole / 1e6] }
   )
   return ofAgent + ofRole
 }
