@@ -16,14 +16,14 @@ const words = text => text.trim().split(/\s+/)
  * What `npm test` needs.
  *
  * - Run by roles: nginx with its modules and lua-cjson, openssh, runc, conmon, dnsmasq-base, wireguard, iproute2,
- *   nftables, mount, e2fsprogs and btrfs-progs (volumes), restic (backups), bzip2 (layers of images), openssl,
- *   tini (`init: true`), apparmor (the profile of containers).
+ *   nftables, mount, e2fsprogs and btrfs-progs (volumes), restic (backups), bzip2 and xz-utils (layers of images),
+ *   openssl, tini (`init: true`), apparmor (the profile of containers).
  * - Other parties: pebble (a certificate authority), busybox-static (an application), buildah (its image), curl,
  *   util-linux-extra (fincore), knot (a secondary name server), tinyproxy.
  */
 export const QUICK_PACKAGES = words(`
   nginx libnginx-mod-http-lua libnginx-mod-stream lua-cjson openssh-client openssh-server runc conmon dnsmasq-base
-  wireguard-go wireguard-tools iproute2 nftables mount e2fsprogs btrfs-progs restic bzip2 openssl tini apparmor
+  wireguard-go wireguard-tools iproute2 nftables mount e2fsprogs btrfs-progs restic bzip2 xz-utils openssl tini apparmor
   pebble busybox-static buildah curl util-linux-extra knot tinyproxy-bin
 `)
 
