@@ -109,11 +109,15 @@ class ConsumerRun {
     const { workload } = this.#stage
     await this.#readLog()
     const index = [...workload.expected.indexes.values()].at(-1) ?? 1
-    // A consumer that does not catch up may have made a mistake before, which says more than the timeout.
-    await until(`all consumers to reach entry ${index}`, async () => {
-      await pause(POLL_MS)
-      return await workload.slowestIndex() >= index
-    }).finally(() => this.#check())
+    try {
+      await until(`all consumers to reach entry ${index}`, async () => {
+        await pause(POLL_MS)
+        return await workload.slowestIndex() >= index
+      })
+    } finally {
+      // A consumer that does not catch up may have made a mistake before, which says more than the timeout.
+      await this.#check()
+    }
     await this.#noteCompactions()
   }
 
