@@ -110,10 +110,10 @@ export const AGENT: readonly Mutant[] = [
   {
     id: 'agent-resumes-one-late', rows: ['C2'], file: 'http/handlers/cluster/log.ts',
     bug: 'a client that resumes a stream gets its last entry again',
-    text: 'return Number(given) + 1', becomes: 'return Number(given)'
+    text: 'return Number(given)', becomes: 'return Number(given) - 1'
   },
   {
-    id: 'agent-skips-when-slow', rows: ['C2'], file: 'http/handlers/cluster/log.ts',
+    id: 'agent-skips-when-slow', rows: ['C2'], file: 'http/streams/log-stream.ts',
     bug: 'a slow client of a stream continues at the end of the log',
     text: '        next = page.next\n', becomes: '        next = end + 1\n'
   },

@@ -59,12 +59,12 @@ export const API: readonly Mutant[] = [
   {
     id: 'api-follow-repeats', rows: ['C2'], file: 'client/streams.ts',
     bug: 'a stream repeats entries after its connection broke',
-    text: '        next = row.index + 1\n', becomes: '        next = row.index\n'
+    text: 'this.#next = row.index + 1', becomes: 'this.#next = row.index'
   },
   {
     id: 'api-follow-skips', rows: ['C2'], file: 'client/streams.ts',
     bug: 'a stream skips entries after its connection broke',
-    text: "const path = next === null ? PATHS['log-follow'].path",
-    becomes: "const path = next === null || attempt >= 0 ? PATHS['log-follow'].path"
+    text: 'const query = { from, after: this.#position, positions',
+    becomes: 'const query = { ...!this.#hasStarted && { from, after: this.#position }, positions'
   }
 ]
