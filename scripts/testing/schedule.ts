@@ -8,7 +8,7 @@ const SIDE_BY_SIDE = 3
 /** For a file that has no recorded duration yet. */
 const ASSUMED_SECONDS = { long: 60, quick: 1 }
 /** What is left of the 35 minutes of CI after its other steps and the installs, with a margin for slower machines. */
-export const GATE_SECONDS = 19 * 60
+export const GATE_SECONDS = 20.5 * 60
 
 const secondsOf = (file: string, durations: Durations): number =>
   durations[file] ?? ASSUMED_SECONDS[isLong(file) ? 'long' : 'quick']
