@@ -34,6 +34,7 @@ export interface RoleProcessOptions {
   readonly account: Account | null
   /** Only a shipped role learns of the proxy, whose URL may contain a password. */
   readonly isShipped?: boolean
+  readonly hasConsumers?: boolean
   readonly limits?: ProcessLimits
   readonly log: Pick<Logger, 'info' | 'warn'>
   /** The agent's wall clock. Without it, the role has only the system's. */
@@ -54,6 +55,8 @@ export const ROLE_TIMES = {
 
 /** Of the heap, the part for new objects. Each megabyte of it costs two to three in every role, for little speed. */
 const SEMI_SPACE_MB = 1
+/** A batch of events must fit, or the collector copies each event while the role still works on it. */
+const CONSUMER_SEMI_SPACE_MB = 4
 /** Each of V8's compiling threads keeps the memory of its largest job: up to 10 MB. Node would start four. */
 const ONE_COMPILER = '--v8-pool-size=1'
 const CLOCK_DRIFT_MS_MAX = 100
@@ -105,8 +108,9 @@ export class RoleProcess {
     this.#memoryMiB = limits.memoryMiB
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     const conditions = process.execArgv.filter(word => word.startsWith('--conditions'))
+    const semiSpaceMb = options.hasConsumers ? CONSUMER_SEMI_SPACE_MB : SEMI_SPACE_MB
     // With everything around the heap, a process needs up to about twice as much.
-    const heap = [`--max-old-space-size=${Math.floor(limits.memoryMiB / 2)}`, `--max-semi-space-size=${SEMI_SPACE_MB}`]
+    const heap = [`--max-old-space-size=${Math.floor(limits.memoryMiB / 2)}`, `--max-semi-space-size=${semiSpaceMb}`]
     this.#child = spawnChild(process.execPath, [...conditions, ...heap, ONE_COMPILER, main], {
       cwd: directory,
       env: {

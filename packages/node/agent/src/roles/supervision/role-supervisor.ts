@@ -345,7 +345,7 @@ export class RoleSupervisor {
     try {
       started = new RoleProcess({
         role: role.id, main, directory, account: launch.account, log, now, limits: this.#limits.present,
-        isShipped: shippedRoleAt(role.source) !== undefined,
+        isShipped: shippedRoleAt(role.source) !== undefined, hasConsumers: role.consumes !== undefined,
         drained: () => { if (this.#process === started) this.#reconcile() },
         received: message => { if (this.#process === started) this.#receive(message) },
         exited: reason => { if (this.#process === started) this.#handleExit(reason) }
