@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Client, connect } from '@hivemind/api'
-import { agentEnvironment, HEAP_OPTION } from '../../packages/node/cli/src/agent/start.ts'
+import { agentEnvironment, HEAP_OPTIONS } from '../../packages/node/cli/src/agent/start.ts'
 import { freePort } from './ports.ts'
 import { until } from './until.ts'
 
@@ -239,7 +239,7 @@ export class Fleet {
     const { prefix = [], more = [], env: own = {}, detached = true, program = AGENT } = options
     const agent = this.agent(name)
     const log = openSync(join(agent.dataDir, 'agent.log'), 'a')
-    const node = [process.execPath, HEAP_OPTION, program, 'run']
+    const node = [process.execPath, ...HEAP_OPTIONS, program, 'run']
     const [command = '', ...rest] = [...agent.prefix, ...prefix, ...node, '--data-dir', agent.dataDir, ...more]
     const env = { ...agentEnvironment(agent.dataDir), ...this.#env, ...own }
     const child = spawn(command, rest, { stdio: ['ignore', log, log], detached, env })

@@ -28,17 +28,19 @@ export interface StartedAgent {
 
 const ENDED: StartedAgent = { pid: 0, ended: () => ({ code: null, signal: null }), whenEnded: Promise.resolve() }
 
-/**
- * Limits the memory for new objects. With the default, a leader that has been busy keeps 90 MB more; it does not write
- * faster.
- */
-export const HEAP_OPTION = '--max-semi-space-size=16'
+export const HEAP_OPTIONS = [
+  // With the default space for new objects, a leader that has been busy keeps 90 MB more; it does not write faster.
+  '--max-semi-space-size=16',
+  // Once decoded entries have lived long, V8 would allocate all later ones in the old generation. Each entry that a
+  // reader of the log has passed would then stay in memory until a full collection.
+  '--no-allocation-site-pretenuring'
+] as const
 
 /** Arguments for Node to run the agent, from its sources when this program runs from sources. */
 function agentArguments (dataDir: string): string[] {
   const main = fileURLToPath(import.meta.resolve('@hivemind/agent/main'))
   const sources = main.endsWith('.ts') ? ['--conditions=hivemind-src'] : []
-  return [...sources, HEAP_OPTION, main, 'run', '--data-dir', dataDir]
+  return [...sources, ...HEAP_OPTIONS, main, 'run', '--data-dir', dataDir]
 }
 
 /**
