@@ -112,6 +112,7 @@ The header \`Last-Event-ID\` takes an index or a position, and has priority over
 
 \`progress\` comes at most once a second. \`status\` comes within five seconds of a change, is repeated while the node
 is cut off, and follows \`start\` in a stream with positions.
+If the entry before \`from\` does not exist yet, \`start\` has no position, and a \`progress\` brings it later.
 In \`@hivemind/api\`, \`log.follow\` has the options \`after\`,
 \`types\`, \`onProgress\` and \`onStatus\`, and reconnects with its last position.
 

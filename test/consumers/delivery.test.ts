@@ -60,6 +60,9 @@ t.test('an update can remove the last consumer, and a rollback misses no event',
 t.test('a consumer with a store replays events only after that is reset', async t => {
   const from = await order(fleet, 'a', 8)
   await ledger.through(8)
+  const refused = await type('role seek ledger orders --to oldest')
+  t.match(refused, { code: 6, stderr: 'reset it first' })
+  t.equal(refused.stdout.trim(), `orders was not moved back on a: its store already has the events up to entry ${from}`)
   t.match(await type(`role seek ledger orders --to ${from}`), { code: 6, stderr: 'reset it first' })
   t.same(ledger.store().numbers, [1, 2, 3, 4, 6, 7, 8])
   ledger.reset()
@@ -70,9 +73,31 @@ t.test('a consumer with a store replays events only after that is reset', async 
 t.test('a move that makes no sense is refused', async t => {
   for (const [words, code, stderr] of [
     ['orders --to next', 6, 'no single entry holds it up'], ['orders --to 99999', 6, 'beyond the end'],
+    ['nobody --to end', 5, 'role show ledger'], ['orders --to next', 6, 'role show ledger'],
     ['copies --to stored', 6, 'no function resume'], ['orders --to 1.5', 2, '--to needs'],
     ['orders --to end --node b', 2, 'b does not hold']
   ] as const) t.match(await type(`role seek ledger ${words}`), { code, stderr }, words)
+})
+
+t.test('a replay from the oldest event goes back before the start, and meets a skipped event again', async t => {
+  ledger.reset()
+  t.match(await type('role seek ledger orders --to oldest'), { code: 0, stdout: 'from entry 1 on a' })
+  await until('the stop', async () => {
+    const { items } = await fleet.agent('a').client.call('problem-list')
+    return items.some(({ object }) => object === 'role/ledger/orders')
+  })
+  t.match((await type('why role/ledger')).stdout, 'has stopped at entry')
+  t.same(ledger.store().numbers, [0, 1, 2, 3, 4])
+  expectOk(await type('role seek ledger orders --to next'))
+  t.same(await ledger.through(8), [0, 1, 2, 3, 4, 6, 7, 8])
+})
+
+t.test('a new consumer can begin with the oldest event', async t => {
+  ledger.write('1.2.0', `consumes: {
+    archive: { from: 'oldest', events: { 'shop.ordered': z.unknown() }, apply: events => book('archive', events) }
+  }`)
+  expectOk(await type(`role update ledger ${ledger.source}`))
+  t.same(await ledger.through(8, 'archive'), [0, 1, 2, 3, 4, 'five', 6, 7, 8])
 })
 
 t.test('a role for every node keeps its position on the node', async t => {

@@ -23,6 +23,11 @@ async function remedyOf (fleet: Fleet, type: string, { name }: Ledger): Promise<
   })
 }
 
+async function problemTypesOf (fleet: Fleet, { name }: Ledger): Promise<readonly string[]> {
+  const { items } = await fleet.agent('n').client.call('problem-list')
+  return items.filter(({ object }) => object === `role/${name}/orders`).map(({ type }) => type)
+}
+
 async function loseHistory (t: Test, fleet: Fleet, { keep, goBack }: Loss): Promise<void> {
   const type = async (node: string, line: string) => expectOk(await typeAt(fleet, node, line))
   const [kept, lost] = [new Ledger(fleet.directory, 'kept'), new Ledger(fleet.directory, 'lost')]
@@ -57,9 +62,13 @@ async function loseHistory (t: Test, fleet: Fleet, { keep, goBack }: Loss): Prom
 
   const confirmed = await typeAt(fleet, 'n', await remedyOf(fleet, 'consumer-unconfirmed', lost))
   t.match(confirmed, { code: 10, stdout: 'another history' })
+  t.notOk((await problemTypesOf(fleet, lost)).includes('consumer-unconfirmed'), 'it waits for no admin any more')
   const skip = await remedyOf(fleet, 'consumer-stopped', lost)
+  t.match(confirmed.stdout, `hivemind ${skip}`, 'the failed seek has named the remedy')
+  t.strictSame(await problemTypesOf(fleet, lost), ['consumer-stopped'])
   t.same(lost.store().numbers, [1, 2, 3])
   await type('n', skip)
+  t.strictSame(await problemTypesOf(fleet, lost), [])
   t.same(await lost.through(5), [1, 2, 3, 4, 5])
 }
 

@@ -125,7 +125,7 @@ export class Agent {
     const problems = this.#monitor.problems.bind(this.#monitor)
     this.#roles = new RoleLoader({
       ...context, secrets: this.#secrets, broadcasts, problems, storage: { wal, db }, behindNat: () => nat.table,
-      events: this.#runtime.events,
+      events: this.#runtime.events, retainEntries: settings.retainEntries,
       backup: { create: ms => this.#node.backup(ms), recoveryKeys: () => this.#secrets.recoveryKeys() }
     })
     this.#processes = new ProcessLoader(context)

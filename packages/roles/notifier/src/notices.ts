@@ -46,7 +46,7 @@ export function unsent (
     degraded ||
     silent.has('cluster') ||
     silent.has(`role/${role}`) ||
-    (object.startsWith('role/') && silent.has(object)) ||
+    (object.startsWith('role/') && silent.has(object.split('/', 2).join('/'))) ||
     nodes.some(node => silent.has(`node/${node}`)) ||
     (nodes.length > 0 && nodes.every(node => down.includes(node)))
   const ended = [...sent].filter(([key, one]) => !listed.has(key) && !isUnknown(one))

@@ -10,6 +10,8 @@ export interface Finding extends Omit<NodeProblem, 'since'> {
   readonly since?: number | undefined
   /** How long the finding must last to become a problem; by default `BEGIN_MS`. */
   readonly afterMs?: number | undefined
+  /** Whether it is certain by now that this is over. It then ends without a delay, and a later one is a new problem. */
+  readonly isOver?: () => boolean
 }
 
 /** A problem as one node reports it. */
@@ -39,6 +41,8 @@ interface Tracked {
   readonly lastMs: number
 }
 
+const hasEnded = ({ isOver }: Finding): boolean => isOver?.() === true
+
 /** Tracks findings from one check to the next, and lists those that have lasted as problems. */
 export class Debounce {
   readonly #endMs: number
@@ -60,14 +64,17 @@ export class Debounce {
       })
   }
 
-  /** End problems that are certain to be over. */
-  end (isOver: (finding: Finding) => boolean): void {
+  /** End problems that are certain to be over, by default those that say so. @returns whether there were any */
+  end (isOver: (finding: Finding) => boolean = hasEnded): boolean {
+    const before = this.#tracked.size
     for (const [key, { finding }] of this.#tracked) if (isOver(finding)) this.#tracked.delete(key)
+    return this.#tracked.size < before
   }
 
   /** @param findings - all that there are now. @returns the problems */
   update (findings: readonly Finding[], steadyMs: number, wallMs: number): readonly NodeProblem[] {
-    const present = new Map(findings.toReversed().map(finding => [keyOf(finding), finding]))
+    this.end()
+    const present = new Map(findings.filter(one => !hasEnded(one)).reverse().map(one => [keyOf(one), one]))
     for (const [key, finding] of present) {
       const { since = wallMs, firstMs = steadyMs, lastMs = steadyMs } = this.#tracked.get(key) ?? {}
       this.#tracked.set(key, {
@@ -76,7 +83,13 @@ export class Debounce {
     }
     for (const [key, { lastMs }] of this.#tracked)
       if (!present.has(key) && steadyMs - lastMs >= this.#endMs) this.#tracked.delete(key)
-    return [...this.#tracked.values()].flatMap(({ finding: { afterMs = BEGIN_MS, ...rest }, since, firstMs, lastMs }) =>
-      lastMs - firstMs >= afterMs ? [{ ...rest, since }] : [])
+    return this.problems()
+  }
+
+  problems (): readonly NodeProblem[] {
+    return [...this.#tracked.values()].flatMap(({ finding, since, firstMs, lastMs }) => {
+      const { afterMs = BEGIN_MS, isOver, ...rest } = finding
+      return lastMs - firstMs >= afterMs ? [{ ...rest, since }] : []
+    })
   }
 }

@@ -32,8 +32,8 @@ export function mayReport (
 export function isOfDisabledRole ({ roles }: Pick<Control, 'roles'>, problem: Omit<NodeProblem, 'since'>): boolean {
   const { role, type, object } = problem
   if (role !== '') return !roles.has(role)
-  return declaredProblem('', type)?.reporter === 'own-node' && object.startsWith('role/') &&
-    !roles.has(object.slice('role/'.length))
+  const [kind, name = ''] = object.split('/')
+  return declaredProblem('', type)?.reporter === 'own-node' && kind === 'role' && !roles.has(name)
 }
 
 /** Whether a role reports about the cluster, another role, or a node that does not say so itself. */

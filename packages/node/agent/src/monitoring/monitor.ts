@@ -99,6 +99,7 @@ export class Monitor {
   /** Checks in a row at which this node has stored the facts of all nodes. */
   #informedChecks = 0
   #timer: NodeJS.Timeout | null = null
+  #unsubscribe: (() => void) | null = null
 
   constructor (options: MonitorOptions) {
     this.#options = options
@@ -121,6 +122,7 @@ export class Monitor {
 
   start (): void {
     this.#timer = setInterval(() => void this.#check(), CHECK_MS).unref()
+    this.#unsubscribe = this.#options.runtime.appliedIndex.subscribe(() => this.#dropEnded())
     void this.#evidence.confirmStart()
     const saved = loadProblems(this.#options.dataDirectory)
     if (saved !== null) void this.#restore(saved)
@@ -142,6 +144,7 @@ export class Monitor {
   stop (): void {
     if (this.#timer !== null) clearInterval(this.#timer)
     this.#timer = null
+    this.#unsubscribe?.()
     this.#evidence.stop()
   }
 
@@ -311,6 +314,14 @@ export class Monitor {
       if (this.knowsAll && this.#timer !== null) void this.records.record(await this.knownProblems(), this.#isInformed)
       await this.#removeEndedMutes()
     } catch (error) { log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later') }
+  }
+
+  /** An entry can end a problem. Whoever has just followed its remedy must not be told to do that again. */
+  #dropEnded (): void {
+    if (!this.#ofNode.end()) return
+    this.#own = this.#ofNode.problems()
+    // The runtime is still applying the entry, so it gets the fact afterwards.
+    setImmediate(() => this.#publish())
   }
 
   #publish (): void {

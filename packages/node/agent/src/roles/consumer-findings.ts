@@ -1,52 +1,107 @@
 /** Finds what is wrong with the consumers of one role on this node. Pure. */
 import { oneLine } from '@hivemind/role/protocol'
 import type { Finding } from '../monitoring/finding.ts'
+import type { ConsumerFault } from '../monitoring/problem-types/consumers.ts'
 import { finding } from '../monitoring/problem-types/index.ts'
 import type { ConsumerStatus } from './process/local-status.ts'
 
 /** A number of entries would say little, because a fast consumer passes a million sooner than a slow one passes ten. */
 const BEHIND_MS = 60_000
+/** A lag of this share of the entries that the log keeps is a problem, however young those are. */
+const RETAINED_SHARE = 0.75
 /** Leaves room for the rest of a cause. */
 const ERROR_MAX = 280
 
 /** Where the log ended at one check. */
 interface LogEnd { readonly index: number, readonly atMs: number }
 
+/** What the watch needs to know about the log of this node. */
+export interface ConsumedLog {
+  readonly retainEntries: number
+  /** The entry that has last moved a consumer. */
+  readonly movedIndex: (role: string, consumer: string) => number | undefined
+}
+
 export class ConsumerWatch {
   readonly #role: string
   readonly #node: string
+  readonly #log: ConsumedLog
   /** By consumer, oldest first. */
   #ends = new Map<string, readonly LogEnd[]>()
+  #latest: readonly ConsumerStatus[] = []
 
-  constructor (role: string, node: string) {
+  constructor (role: string, node: string, log: ConsumedLog) {
     this.#role = role
     this.#node = node
+    this.#log = log
   }
 
   /** @param nowMs - by the steady clock */
   check (consumers: readonly ConsumerStatus[], nowMs: number): readonly Finding[] {
+    this.#latest = consumers
     this.#ends = new Map(consumers.map(one => [one.name, unreachedEnds(this.#ends.get(one.name) ?? [], one, nowMs)]))
-    return consumers.flatMap(one => this.#findingOf(one, nowMs) ?? [])
+    return consumers
+      .flatMap(one => [this.#obstacleOf(one), this.#lagOf(one, nowMs), this.#checkpointOf(one)])
+      .filter(found => found !== null)
   }
 
-  #findingOf ({ name, state, entry, error, skipTo }: ConsumerStatus, nowMs: number): Finding | null {
-    const object = `role/${this.#role}` as const
-    const why = oneLine(error, ERROR_MAX)
-    const fault = { role: this.#role, consumer: name, node: this.#node, entry, canSkip: skipTo !== null, why }
-    switch (state) {
-      case 'failing': return finding('consumer-failing', object, { ...fault, hangs: false })
-      case 'stalled': return finding('consumer-failing', object, { ...fault, hangs: true }, { afterMs: 0 })
-      case 'unconfirmed': return finding('consumer-unconfirmed', object, fault)
-      case 'invalid':
-      case 'compacted':
-      case 'lost': return finding('consumer-stopped', object, { ...fault, reason: state })
-      case 'starting':
-      case 'running':
-        return this.#ends.get(name)?.some(end => isOverdue(end, nowMs))
-          ? finding('consumer-behind', object, fault)
-          : null
-    }
+  #obstacleOf (status: ConsumerStatus): Finding | null {
+    const found = obstacleFinding(this.#role, this.#node, status)
+    if (found === null) return null
+    const { name } = status
+    const movedIndex = this.#log.movedIndex(this.#role, name)
+    const isOver = (): boolean => this.#log.movedIndex(this.#role, name) !== movedIndex ||
+      this.#latest.some(latest => latest.name === name && supersedes(latest, status))
+    return { ...found, isOver }
   }
+
+  /** A consumer that is held up has its problem already, but that does not say that its events are about to go. */
+  #lagOf (status: ConsumerStatus, nowMs: number): Finding | null {
+    const { name, state, lag } = status
+    const { retainEntries } = this.#log
+    const isAtRisk = state !== 'compacted' && (lag ?? 0) >= retainEntries * RETAINED_SHARE
+    const isLate = (state === 'starting' || state === 'running') &&
+      this.#ends.get(name)?.some(end => isOverdue(end, nowMs)) === true
+    if (!isAtRisk && !isLate) return null
+    const fault = faultOf(this.#role, this.#node, status)
+    return finding('consumer-behind', objectOf(fault), { ...fault, retained: isAtRisk ? retainEntries : null })
+  }
+
+  #checkpointOf (status: ConsumerStatus): Finding | null {
+    if (status.checkpointError === '') return null
+    const fault = faultOf(this.#role, this.#node, { ...status, entry: null, error: status.checkpointError })
+    return finding('checkpoint-failing', objectOf(fault), fault)
+  }
+}
+
+const faultOf = (role: string, node: string, { name, entry, error, skipTo }: ConsumerStatus): ConsumerFault =>
+  ({ role, consumer: name, node, entry, canSkip: skipTo !== null, why: oneLine(error, ERROR_MAX) })
+
+const objectOf = ({ role, consumer }: ConsumerFault): `role/${string}` => `role/${role}/${consumer}`
+
+/** What holds a consumer up; null if nothing does. */
+export function obstacleFinding (role: string, node: string, status: ConsumerStatus): Finding | null {
+  const fault = faultOf(role, node, status)
+  const object = objectOf(fault)
+  switch (status.state) {
+    case 'failing': return finding('consumer-failing', object, { ...fault, hangs: false })
+    case 'stalled': return finding('consumer-failing', object, { ...fault, hangs: true }, { afterMs: 0 })
+    case 'unconfirmed': return finding('consumer-unconfirmed', object, fault)
+    case 'invalid':
+    case 'compacted':
+    case 'lost': return finding('consumer-stopped', object, { ...fault, reason: status.state })
+    case 'starting':
+    case 'running': return null
+  }
+}
+
+const STOPS: ReadonlySet<ConsumerStatus['state']> = new Set(['unconfirmed', 'invalid', 'compacted', 'lost'])
+
+/** Failures can come and go, but a stop cannot. So a change from or to a stop ends the earlier problem for certain. */
+function supersedes (latest: ConsumerStatus, earlier: ConsumerStatus): boolean {
+  if (latest.state === 'starting') return false
+  const hasChanged = latest.state !== earlier.state || latest.entry !== earlier.entry
+  return hasChanged && (STOPS.has(earlier.state) || STOPS.has(latest.state))
 }
 
 const isOverdue = ({ atMs }: LogEnd, nowMs: number): boolean => nowMs - atMs >= BEHIND_MS

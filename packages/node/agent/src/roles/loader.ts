@@ -46,7 +46,8 @@ const replacements = (keys: readonly string[], facts: Readonly<Record<string, un
 ]
 
 interface RoleLoaderOptions
-  extends AgentContext, Pick<NodeServices, 'storage' | 'events' | 'problems' | 'backup' | 'behindNat'> {
+  extends AgentContext,
+    Pick<NodeServices, 'storage' | 'events' | 'retainEntries' | 'problems' | 'backup' | 'behindNat'> {
   readonly secrets: { readonly ask: AskVoter, readonly audit: RolesOptions['audit'] }
   readonly broadcasts: Broadcasts
 }
@@ -98,7 +99,7 @@ export class RoleLoader {
       self: { id: kernel.self, name: kernel.name }, dataDirectory, log: this.#messages.beside(log), broadcasts,
       control: () => kernel.control, now: () => runtime.wallClock.now(), reach: async () => await this.reach(),
       degraded: () => isDegraded(kernel), behindNat: rest.behindNat,
-      events: rest.events, appliedIndex: runtime.appliedIndex,
+      events: rest.events, retainEntries: rest.retainEntries, appliedIndex: runtime.appliedIndex,
       readSecret: async request => await secrets.ask('read', request, SECRET_MS),
       writeSecret: async request => await secrets.ask('write', request, SECRET_MS),
       isBlocked: role => isRoleBlocked(kernel, role),

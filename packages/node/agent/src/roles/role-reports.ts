@@ -14,7 +14,7 @@ import { finding } from '../monitoring/problem-types/index.ts'
 import type { RecentUpdate, RoleFault } from '../monitoring/problem-types/roles.ts'
 import { VERSION } from '../version.ts'
 import { changedParts } from './code/manifest-changes.ts'
-import { ConsumerWatch } from './consumer-findings.ts'
+import { type ConsumedLog, ConsumerWatch } from './consumer-findings.ts'
 import { type CrashLoop, withCrashLoop } from './footprint/program-exits.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 
@@ -35,6 +35,7 @@ export class RoleReports {
   readonly #node: string
   readonly #roles: ReadonlyMap<string, ReportingRole>
   readonly #control: () => Pick<Control, 'roles' | 'members'>
+  readonly #log: ConsumedLog
   readonly #crashLoopOf: (role: string) => CrashLoop | null
   /**
    * What each role reported last. The problems stay listed while the role does not answer, because silence does not
@@ -46,12 +47,13 @@ export class RoleReports {
   /** @param roles - those that this node holds, by name */
   constructor (
     node: string, roles: ReadonlyMap<string, ReportingRole>, control: () => Readonly<Control>,
-    crashLoopOf: (role: string) => CrashLoop | null
+    crashLoopOf: (role: string) => CrashLoop | null, log: ConsumedLog
   ) {
     this.#node = node
     this.#roles = roles
     this.#control = control
     this.#crashLoopOf = crashLoopOf
+    this.#log = log
   }
 
   async findings (): Promise<readonly Finding[]> {
@@ -71,7 +73,7 @@ export class RoleReports {
   }
 
   #consumerWatchOf (name: string, role: ReportingRole): ConsumerWatch {
-    const watch = this.#consumerWatches.get(role) ?? new ConsumerWatch(name, this.#node)
+    const watch = this.#consumerWatches.get(role) ?? new ConsumerWatch(name, this.#node, this.#log)
     this.#consumerWatches.set(role, watch)
     return watch
   }

@@ -6,7 +6,7 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
-import { type Control, fenceOf, needsLease, type Role, runsOn } from '@hivemind/control'
+import { type Control, consumerAt, fenceOf, needsLease, type Role, runsOn } from '@hivemind/control'
 import {
   bootMs, CHECK_REQUEST, type HeldRoleProgress, type ReleaseReason, type ResourceRow, roleErrorOf
 } from '@hivemind/role/protocol'
@@ -84,7 +84,13 @@ export class Roles {
       actionRunner: role => this.#supervisors.get(role), originOf: task => originOfTask(node, control(), task)
     })
     this.#secrets = new RoleSecrets(node)
-    this.reports = new RoleReports(self.name, this.#supervisors, control, role => this.#footprint.crashLoopOf(role))
+    this.reports = new RoleReports(self.name, this.#supervisors, control, role => this.#footprint.crashLoopOf(role), {
+      retainEntries: node.retainEntries,
+      movedIndex (name, consumer) {
+        const role = control().roles.get(name)
+        return role && consumerAt(control(), role, consumer, self.id)?.movedIndex
+      }
+    })
     this.#rollingUpdate = new RollingUpdate({ ...node, offered: role => this.#footprint.offered(role) }, RECONCILE_MS)
     this.#held = new HeldRoles(this.#directory('.held'), facts => { if (!this.#stopped) node.publishFacts(facts) })
     this.#failed = new FailedRoles(node)

@@ -1,7 +1,7 @@
 /** The whole answer about one object: what is wrong now, the changes that led there, and what was wrong before. */
 import type { Cause, EndedProblem, Explanation } from '@hivemind/api'
 import { authorOf, type Entry, type History } from '../history/history.ts'
-import { type DependencyGraph, objectOf } from '../monitoring/causes/graph.ts'
+import { type DependencyGraph, objectOf, subjectOf } from '../monitoring/causes/graph.ts'
 import { type Diagnosis, diagnose, type Suspect } from '../monitoring/causes/ranking.ts'
 import { timeText } from '../os/time.ts'
 import { type Clock, storiesFrom, storiesOf } from './stories.ts'
@@ -34,7 +34,7 @@ export async function explain (subject: Subject, sources: Sources): Promise<Expl
   const objects = new Set(diagnosis.objects)
   return {
     object: `${kind}/${name}`, exists, causes, leads: await storiesFrom(leads, history, clock), stories,
-    ended: ended.filter(({ object }) => objects.has(object)).slice(0, SHOWN_MAX.ended),
+    ended: ended.filter(({ object }) => objects.has(subjectOf(object))).slice(0, SHOWN_MAX.ended),
     notes: [...more > 0 ? [`This leaves out ${more} of its problems. For all: hivemind problems.`] : [], ...notes]
   }
 }

@@ -86,7 +86,7 @@ function runRole (t: Test, dataDirectory: string, over: Partial<Role>, code: str
     degraded: () => false, isBlocked: () => false, log: { info: write, warn: write } as never,
     topics: () => new Map(), publish: () => {}, publishFacts: () => {},
     hostFacts: () => null, endedGrants: () => [], catchUp: async () => true, silentMs: async () => null,
-    calls: new PeerCalls(), behindNat: () => new Map(), storage: { wal: {}, db: {} } as never,
+    calls: new PeerCalls(), behindNat: () => new Map(), storage: { wal: {}, db: {} } as never, retainEntries: 2_000,
     events: {} as never, appliedIndex: {} as never,
     readSecret: async () => { throw new Error('there are no secrets') },
     writeSecret: async () => { throw new Error('there are no secrets') },

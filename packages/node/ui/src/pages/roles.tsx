@@ -23,9 +23,12 @@ function placementText ({ holders, members, selector }: Role): string {
   return holders === 0 ? among : `${holders} of ${among}`
 }
 
+/** The problems of a consumer have the object `role/ROLE/CONSUMER`. */
+const isAboutRole = (object: string, name: string): boolean => `${object}/`.startsWith(`role/${name}/`)
+
 function RoleState ({ role: { name, holdingCount, update } }: { readonly role: Role }): JSX.Element {
   const problems = useQuery(queries.problems).value
-    ?.filter(({ object, severity }) => object === `role/${name}` && severity !== 'info') ?? []
+    ?.filter(({ object, severity }) => isAboutRole(object, name) && severity !== 'info') ?? []
   if (problems.length > 0) return <State state={countText(problems.length, 'problem')} tone={worstTone(problems)} />
   if (holdingCount === 0) return <State state='no holder' tone='warning' />
   return update === null ? <State state='enabled' tone='good' /> : <State state='updating' tone='busy' />
@@ -80,7 +83,7 @@ export function RolePage ({ name }: { readonly name: string }): JSX.Element {
   const role = result.value?.find(one => one.name === name)
   return <Page title={name} within='roles' state={role && <RoleState role={role} />}>
     <Columns side={<Why object={`role/${name}`} />}>
-      <ProblemsOf object={`role/${name}`} />
+      <ProblemsOf object={`role/${name}`} also={({ object }) => isAboutRole(object, name)} />
       <Loaded result={result}>
         {() => role === undefined
           ? <div class='card'><Empty title='This role is not enabled' command={['role', 'enable', name]} /></div>

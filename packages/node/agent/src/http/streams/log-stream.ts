@@ -1,5 +1,7 @@
 /** The stream of `/v1/log/follow`: entries, the progress of a filter, and whether this node is cut off. */
 import { API_TIMES, type FollowProgress, type FollowStatus } from '@hivemind/api'
+import { index as toIndex } from '@hivemind/base'
+import type { Events } from '../../events/event-reader.ts'
 import { metaOf, type StatusSource } from '../../status/status.ts'
 import type { LogPages, PageForm } from './log-pages.ts'
 import { AutoResetEvent, eventText, HEARTBEAT } from './streamed.ts'
@@ -10,7 +12,10 @@ const PROGRESS_MS = 1_000
 /** The first index, and the position before it if the reader has asked for positions and that entry exists. */
 export interface StreamStart { readonly next: number, readonly position?: string }
 
-type Source = StatusSource & { readonly logPages: LogPages }
+type Source = StatusSource & {
+  readonly logPages: LogPages
+  readonly node: { readonly events: Pick<Events, 'positionAt'> }
+}
 
 export class LogStream {
   readonly #source: Source
@@ -37,10 +42,15 @@ export class LogStream {
     try {
       yield eventText('start', this.#start, this.#start.position)
       let { next } = this.#start
+      let owesPosition = this.#form.hasPositions && this.#start.position === undefined
       while (!disconnected.aborted) {
         const notices = this.#changedStatus() + this.#dueProgress()
         if (notices !== '') yield notices
         const end = node.readableIndex()
+        if (owesPosition && next - 1 <= end) {
+          owesPosition = false
+          yield await this.#startPosition()
+        }
         const page = next <= end ? await logPages.from(next, end, this.#form) : null
         if (page !== null && page.next > next) {
           if (page.bytes.length > 0) yield page.bytes
@@ -54,6 +64,13 @@ export class LogStream {
       unsubscribe()
       disconnected.removeEventListener('abort', newEntries.set)
     }
+  }
+
+  /** A position contains the hash of its entry, so a stream that starts in the future can tell it only later. */
+  async #startPosition (): Promise<string> {
+    const index = toIndex(this.#start.next - 1)
+    const position = await this.#source.node.events.positionAt(index)
+    return eventText('progress', { index, position } satisfies FollowProgress, position)
   }
 
   /** A node is degraded only after a while without a leader, so an ordinary election is not reported. */

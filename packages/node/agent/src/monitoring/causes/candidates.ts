@@ -1,7 +1,7 @@
 /** Turns the ranking, which is about objects, into the possible causes of each problem. Pure. */
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { keyOf } from '../finding.ts'
-import { type DependencyGraph, isTunnel } from './graph.ts'
+import { type DependencyGraph, isTunnel, subjectOf } from './graph.ts'
 import type { Candidates } from './links.ts'
 import { diagnose, isElsewhere, isStatedCause, PREEXISTING_MS, type Suspect } from './ranking.ts'
 
@@ -10,7 +10,7 @@ const INFERRED_MAX = 8
 
 export function candidatesOf (problems: readonly ClusterProblem[], graph: DependencyGraph): Candidates {
   return new Map([...Map.groupBy(problems, ({ object }) => object)].flatMap(([object, ofObject]) => {
-    const { suspects } = diagnose(object, graph)
+    const { suspects } = diagnose(subjectOf(object), graph)
     const named = new Set(ofObject.flatMap(({ dependsOn = [] }) => dependsOn))
     return ofObject.map(problem => {
       const effect = { ...problem, severity: problem.muted?.severity ?? problem.severity }
@@ -31,7 +31,7 @@ export function candidatesOf (problems: readonly ClusterProblem[], graph: Depend
 function mayInfer (cause: Suspect, effect: ClusterProblem): boolean {
   const { object, severity, impact, adminOnly, since, nodes, nodeCount } = effect
   // The problems of one object are independent, except for a warning of what has now happened.
-  if (cause.object === object) return cause.type === 'disk-full' && effect.type === 'running-out'
+  if (subjectOf(cause.object) === subjectOf(object)) return cause.type === 'disk-full' && effect.type === 'running-out'
   if (!cause.isLikely || isElsewhere(cause, effect)) return false
   if (severity === 'info' || impact === 'aside' || (adminOnly === true && impact !== 'outage')) return false
   if (since < (cause.since ?? since) - PREEXISTING_MS) return false

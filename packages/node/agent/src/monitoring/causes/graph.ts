@@ -42,6 +42,9 @@ const link = (object: string, on: string): Dependency =>
 /** `app/shop` for its part `app/shop/web`. */
 export const wholeOf = (object: string): string => object.split('/', 2).join('/')
 
+/** A consumer, as in `role/ledger/orders`, has no place of its own in the graph, and counts as its role. */
+export const subjectOf = (object: string): string => object.startsWith('role/') ? wholeOf(object) : object
+
 export const isTunnel = (object: string): boolean => object.startsWith('tunnel/')
 
 export const endsOf = (tunnel: string): readonly string[] => tunnel.split('/').slice(1)
@@ -113,7 +116,7 @@ export class DependencyGraph {
     this.#isVisible = isVisible
     this.#resources = definitions.resources
     this.#members = new Map([...control.members.values()].map(one => [`node/${one.name}`, one]))
-    this.#problems = Map.groupBy(seen.problems, ({ object }) => object)
+    this.#problems = Map.groupBy(seen.problems, ({ object }) => subjectOf(object))
     this.#defined = definitions.stated
     this.#observed = Map.groupBy([
       ...reportedLinks(seen.problems, definitions),

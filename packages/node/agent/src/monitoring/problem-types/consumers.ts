@@ -87,12 +87,27 @@ export const CONSUMER_TYPES = {
 
   'consumer-behind': defineProblem({
     about: ['role'], reporter: 'own-node', severity: 'warning', afterMs: 0,
-    meaning: 'A consumer has not reached the entries that its node had a minute ago.',
+    meaning: 'A consumer has not reached the entries that its node had a minute ago, or lags by three quarters of ' +
+      'the entries that its node keeps.',
     advice: 'Watch its lag in `role show`. If that grows, make `apply` or its store faster.',
-    cause: (fault: ConsumerFault) => `${subject(fault)} is more than a minute behind the log`,
-    remedy: ({ role }) => [
+    cause: (fault: ConsumerFault & { readonly retained: number | null }) => fault.retained === null
+      ? `${subject(fault)} is more than a minute behind the log`
+      : `${subject(fault)} is so far behind that it may miss events: its node keeps only ${fault.retained} entries`,
+    remedy: ({ role, node, retained }) => [
       step('See whether its lag shrinks (', hivemind`role show ${role}`, ').'),
-      step('If not, make its code or its store faster, before the log drops the events that it needs')
+      step('If not, repair it or make it faster, before the log drops the events that it needs.'),
+      ...retained === null ? [] : [step(`To gain time, raise retainEntries in agent.json on ${node}, and restart that agent.`)]
+    ]
+  }),
+
+  'checkpoint-failing': defineProblem({
+    about: ['role'], reporter: 'own-node', severity: 'warning', afterMs: 0,
+    meaning: 'The checkpoint of a consumer could not be written for a minute. After a crash, a consumer without ' +
+      '`resume` would get all events since its last checkpoint again.',
+    advice: 'Restore the quorum, or repair the disk of the node.',
+    cause: (fault: ConsumerFault) => faultText(fault, 'cannot write its checkpoint'),
+    remedy: ({ node }) => [
+      step(`Check the quorum and the disk of ${node} (`, hivemind`status`, '). The agent keeps trying.')
     ]
   })
 }

@@ -14,6 +14,8 @@ import type { NodeServices } from '../process/node-services.ts'
 import { checkpointDelayMs, retryDelayMs, type Standing } from './decisions.ts'
 
 const PROPOSAL_MS = 10_000
+/** An election or a busy disk delays a checkpoint by less. */
+const OVERDUE_MS = 60_000
 
 export interface CheckpointStore {
   readonly read: (record: Consumer) => Promise<Checkpoint>
@@ -91,6 +93,8 @@ export class CheckpointWriter {
   #dueAtMs = Infinity
   #retryAtMs = 0
   #failures = 0
+  /** When the first write since the last success began, and what has become of the latest. */
+  #pending: { readonly sinceMs: number, readonly error: string } | null = null
 
   constructor (store: CheckpointStore, warn: (message: string) => void) {
     this.#store = store
@@ -105,14 +109,21 @@ export class CheckpointWriter {
   /** Begin a write if one is due. */
   update (record: Consumer, present: Checkpoint, nowMs: number): void {
     const delayMs = this.#delayMs(record, present)
+    if (delayMs === null) this.#pending = null
     if (delayMs === null || this.#writing !== null) return
     this.#dueAtMs = Math.min(this.#dueAtMs, nowMs + delayMs)
     if (nowMs < Math.max(this.#dueAtMs, this.#retryAtMs)) return
+    this.#pending ??= { sinceMs: nowMs, error: 'the write does not end' }
     this.#writing = this.#write(record, present).then(() => {
       this.#writing = null
       this.#dueAtMs = Infinity
       this.#retryAtMs = this.#failures === 0 ? 0 : nowMs + retryDelayMs(this.#failures)
     })
+  }
+
+  /** Why writes have failed or hung for long; otherwise empty. */
+  lastingError (nowMs: number): string {
+    return this.#pending !== null && nowMs - this.#pending.sinceMs >= OVERDUE_MS ? this.#pending.error : ''
   }
 
   /** Try once to write what is not due yet. Never rejects. */
@@ -131,8 +142,10 @@ export class CheckpointWriter {
       await this.#store.write(record, checkpoint)
       this.#written = checkpoint
       this.#failures = 0
+      this.#pending = null
     } catch (error) {
       this.#failures++
+      this.#pending &&= { ...this.#pending, error: (error as Error).message }
       if (this.#failures === 1) this.#warn(`its checkpoint was not written: ${(error as Error).message}`)
     }
   }

@@ -93,7 +93,8 @@ export class Delivery {
     const logged = record?.member === '' ? record.checkpoint : null
     const { applied: position = null, scanned: index = null } = this.#progress ?? logged ?? {}
     const lag = index === null ? null : Math.max(0, this.#options.end() - index)
-    const known = { name: this.#spec.name, position, index, lag, move: this.#move }
+    const checkpointError = this.#writer.lastingError(this.#options.nowMs())
+    const known = { name: this.#spec.name, position, index, lag, checkpointError, move: this.#move }
     if (this.#awaitsAdmin(record)) return { ...known, ...NO_OBSTACLE, state: 'unconfirmed' }
     if (this.#obstacle !== null) return { ...known, ...this.#obstacle }
     return { ...known, ...NO_OBSTACLE, state: this.#after !== null && this.#hasRole() ? 'running' : 'starting' }

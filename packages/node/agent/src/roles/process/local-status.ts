@@ -26,6 +26,8 @@ export interface ConsumerStatus {
   readonly entry: number | null
   /** What holds it up; empty if nothing does. */
   readonly error: string
+  /** Why its checkpoint has been unwritten for long; otherwise empty. */
+  readonly checkpointError: string
   /** The entry after which `role seek --to next` goes on; null if there is nothing to skip. */
   readonly skipTo: number | null
   /** The last move that it has tried to follow, and the entry after which it went on; null if it could not. */

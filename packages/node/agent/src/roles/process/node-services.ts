@@ -45,6 +45,8 @@ export interface NodeServices {
   readonly silentMs: (member: NodeId, timeoutMs: number) => Promise<number | null>
   readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>, readonly db: Pick<Db, 'eventsByType'> }
   readonly events: Pick<Events, 'check' | 'positionAt' | 'first' | 'read'>
+  /** How many entries the log of this node keeps. */
+  readonly retainEntries: number
   /** The last entry that `events` can read. */
   readonly appliedIndex: Pick<AppliedIndex, 'value' | 'subscribe'>
 

@@ -126,6 +126,18 @@ t.test('an index beyond the end is refused if it was received, or the cluster wa
   await t.rejects(client.log.follow({ from: 6 }).next(), { code: 'HIVE_LOG_HISTORY_LOST' })
 })
 
+t.test('a stream from a future index tells the position before it as soon as that exists', async t => {
+  const { node, client } = await startServer(t)
+  const from = node.end + 3
+  const positions: string[] = []
+  const first = client.log.follow({ from, onProgress: ({ position }) => { positions.push(position) } }).next()
+  while (node.followers < 1) await new Promise(setImmediate)
+  while (node.end < from) node.event('tick', 0)
+  t.equal((await first).value.index, from)
+  const before = await client.log.follow({ from: from - 1 }).next()
+  t.strictSame(positions, [before.value.position])
+})
+
 t.test('a follower with bad options, or with a function that throws, fails', async t => {
   const { client } = await startServer(t)
   for (const options of [{ after: '2' }, { after: '0-000000000000', from: 1 }, { types: [] }, { types: ['a b'] }])

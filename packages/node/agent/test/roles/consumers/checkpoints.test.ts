@@ -1,9 +1,10 @@
-/** Goal: a checkpoint in a file counts only for the node and the history that it was written in. */
+/** Goal: a checkpoint in a file counts only for its own node and history, and one that stays unwritten is reported. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setImmediate as settle } from 'node:timers/promises'
 import { index } from '@hivemind/base'
 import t from 'tap'
-import { localCheckpoints } from '../../../src/roles/consumers/checkpoints.ts'
+import { CheckpointWriter, localCheckpoints } from '../../../src/roles/consumers/checkpoints.ts'
 import { MemoryLog } from './memory-log.ts'
 
 t.test('a local checkpoint is not trusted if it is lost, foreign or damaged', async t => {
@@ -23,4 +24,22 @@ t.test('a local checkpoint is not trusted if it is lost, foreign or damaged', as
     writeFileSync(path, text)
     t.strictSame(await store.read(record), record.checkpoint, text)
   }
+})
+
+t.test('writes that hang or fail for a minute are reported until one succeeds', async t => {
+  const { record } = new MemoryLog(false)
+  let write = Promise.withResolvers<void>()
+  const writer = new CheckpointWriter({ read: async () => record.checkpoint, write: () => write.promise }, () => {})
+  const moved = { ...await writer.load(record), movedIndex: index(9) }
+  writer.update(record, moved, 0)
+  t.equal(writer.lastingError(59_999), '')
+  t.equal(writer.lastingError(60_000), 'the write does not end')
+  write.reject(new Error('no space'))
+  await settle()
+  write = Promise.withResolvers()
+  writer.update(record, moved, 60_000)
+  t.equal(writer.lastingError(60_000), 'no space')
+  write.resolve()
+  await settle()
+  t.equal(writer.lastingError(60_000), '')
 })

@@ -14,7 +14,8 @@ const consumerMoved = written.extend({
     from: entry.nullable().meta({
       description: 'The entry at which it went on, which is later if its store is ahead; null if it has not gone on.'
     }),
-    problem: z.string().meta({ description: 'Why it has not gone on; otherwise empty.' })
+    problem: z.string().meta({ description: 'Why it has not gone on; otherwise empty.' }),
+    remedy: z.string().meta({ description: 'What to do about that; empty if nothing needs to be done.' })
   }))
 }).meta({ id: 'ConsumerMoved' })
 

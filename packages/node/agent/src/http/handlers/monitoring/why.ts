@@ -2,7 +2,7 @@
 import { errorOf } from '@hivemind/api'
 import { didYouMean, HivemindError, type TokenScope } from '@hivemind/base'
 import { History } from '../../../history/history.ts'
-import { DependencyGraph } from '../../../monitoring/causes/graph.ts'
+import { DependencyGraph, subjectOf } from '../../../monitoring/causes/graph.ts'
 import { timeText } from '../../../os/time.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
 import { explain } from '../../../why/explanation.ts'
@@ -40,9 +40,9 @@ export const handlers: HandlersOf<'why'> = {
       ? new DependencyGraph(node.control(), { problems, registrations, silent: silentNodes(node) })
       : own.graph({ problems, registrations })
     const ended = (own?.ended(past.ended) ?? past.ended).map(shownEnded)
-    const mentioned = [...graph.mentioned(), ...ended.map(one => one.object)]
+    const mentioned = [...graph.mentioned(), ...ended.map(one => subjectOf(one.object))]
     const find: Find = async text => await findSubjects(text, history, graph, mentioned)
-    const subjects = (await find(object)).filter(({ kind }) => scope === undefined || !OF_CLUSTER.has(kind))
+    const subjects = (await find(subjectOf(object))).filter(({ kind }) => scope === undefined || !OF_CLUSTER.has(kind))
     if (subjects.length === 0 && scope !== undefined) throw outsideScope(object, scope)
     if (subjects.length === 0) throw isIndexed ? await unknownObject(object, history, find) : stillIndexing(object)
     const items = await Promise.all(subjects.map(async one => await explain(one, { history, graph, ended, clock })))

@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
 import { type ConsumerSpec, declaredConsumers, errorOf, fenceOf, isUnreachable, type Role } from '@hivemind/control'
+import { obstacleFinding } from '../../../roles/consumer-findings.ts'
 import type { ConsumerStatus, LocalRoleStatus } from '../../../roles/process/local-status.ts'
 import { type Call, type HandlersOf, one } from '../../call/call.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
@@ -9,7 +10,8 @@ import { chooseHolder } from './role-holders.ts'
 import { requireRole } from './roles.ts'
 
 type Seek = Call<'role-seek'>
-interface Followed { readonly from: number | null, readonly problem: string }
+interface Followed { readonly from: number | null, readonly problem: string, readonly remedy: string }
+interface Holder { readonly id: NodeId, readonly name: string }
 
 const POLL_MS = 100
 const STATUS_MS = 2_000
@@ -32,7 +34,7 @@ export const handlers: HandlersOf<'role-consumers'> = {
     const holders = [...node.control().members.values()]
       .filter(({ id }) => member === '' ? fenceOf(node.control(), name, id) !== null : id === member)
     const nodes = await Promise.all(holders.map(async holder =>
-      ({ node: holder.name, ...await whenFollowed(call, holder.id, written.index, untilMs) })))
+      ({ node: holder.name, ...await whenFollowed(call, holder, written.index, untilMs) })))
     return one(call, 'ConsumerMoved', { ...written, from: target === null ? null : target + 1, nodes }, 'linearizable')
   }
 }
@@ -40,10 +42,14 @@ export const handlers: HandlersOf<'role-consumers'> = {
 function requireConsumer (role: Role, name: string): ConsumerSpec {
   const spec = declaredConsumers(role).findLast(one => one.name === name)
   if (spec !== undefined) return spec
-  throw new HivemindError(errorOf('HIVE_CONSUMER_UNKNOWN', `role ${role.id} has no consumer "${name}"`))
+  const hint = `List them: hivemind role show ${role.id}.`
+  throw new HivemindError(errorOf('HIVE_CONSUMER_UNKNOWN', `role ${role.id} has no consumer "${name}"`, { hint }))
 }
 
-const impossible = (message: string): HivemindError => new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message))
+function impossible ({ id }: Role, message: string): HivemindError {
+  const hint = `See where it is: hivemind role show ${id}. See the possible places: hivemind role seek --help.`
+  return new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
+}
 
 /** The entry after which the consumer is to go on; null for the position in its store. */
 async function targetOf (call: Seek, role: Role, { name, resumes }: ConsumerSpec): Promise<Index | null> {
@@ -55,9 +61,9 @@ async function targetOf (call: Seek, role: Role, { name, resumes }: ConsumerSpec
     case 'next': return await behindObstacle(call, role)
     case 'stored':
       if (resumes) return null
-      throw impossible(`consumer ${name} has no function resume, and so no stored position`)
+      throw impossible(role, `consumer ${name} has no function resume, and so no stored position`)
     default:
-      if (to > end + 1) throw impossible(`entry ${to} is beyond the end of the log, which is ${end}`)
+      if (to > end + 1) throw impossible(role, `entry ${to} is beyond the end of the log, which is ${end}`)
       await node.events.positionAt(toIndex(to - 1)) // This refuses an entry that is compacted.
       return toIndex(to - 1)
   }
@@ -69,7 +75,7 @@ async function behindObstacle (call: Seek, role: Role): Promise<Index> {
   const { state = 'starting', skipTo = null } = await statusOn(call, holder.id) ?? {}
   if (state === 'compacted') return (await call.node.events.oldest()).index
   if (skipTo !== null && Number.isSafeInteger(skipTo) && skipTo >= 0) return toIndex(skipTo)
-  throw impossible(`consumer ${consumer} is ${state} on ${holder.name}, and no single entry holds it up`)
+  throw impossible(role, `consumer ${consumer} is ${state} on ${holder.name}, and no single entry holds it up`)
 }
 
 /** @throws {HivemindError} if the holder does not answer */
@@ -81,14 +87,16 @@ async function statusOn ({ node, params, body, stopping }: Seek, holder: NodeId)
   return status
 }
 
-async function whenFollowed (call: Seek, holder: NodeId, movedIndex: number, untilMs: number): Promise<Followed> {
-  while (performance.now() < untilMs && !call.stopping.aborted && !isUnreachable(call.node.control(), holder)) {
-    const { move, error = '' } = await statusOn(call, holder).catch(() => undefined) ?? {}
-    if (move !== undefined && move.index >= movedIndex) {
-      if (move.after !== null) return { from: move.after + 1, problem: '' }
-      if (error !== '') return { from: null, problem: error }
+async function whenFollowed (call: Seek, { id, name }: Holder, movedIndex: number, untilMs: number): Promise<Followed> {
+  while (performance.now() < untilMs && !call.stopping.aborted && !isUnreachable(call.node.control(), id)) {
+    const status = await statusOn(call, id).catch(() => undefined)
+    if (status !== undefined && status.move.index >= movedIndex) {
+      if (status.move.after !== null) return { from: status.move.after + 1, problem: '', remedy: '' }
+      const obstacle = obstacleFinding(call.params.name, name, status)
+      if (obstacle !== null && status.error !== '')
+        return { from: null, problem: status.error, remedy: obstacle.remedy }
     }
     await delay(POLL_MS)
   }
-  return { from: null, problem: 'it follows the move as soon as the role can take events there' }
+  return { from: null, problem: 'it follows the move as soon as the role can take events there', remedy: '' }
 }

@@ -1,7 +1,7 @@
 /** `hivemind role seek`: moves a durable consumer of a role on, or back. */
 import { EXIT } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
-import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
+import { reasonOf, reasonOption, resultOf, showWritten } from '@hivemind/command/output'
 
 const PLACES = ['next', 'oldest', 'end', 'stored'] as const
 type Place = typeof PLACES[number] | number
@@ -11,6 +11,19 @@ function readPlace (text: string | undefined): Place {
   if (named !== undefined) return named
   if (/^[1-9]\d{0,14}$/.test(text ?? '')) return Number(text)
   throw usageError(`--to needs ${PLACES.join(', ')} or the index of an entry`)
+}
+
+interface Outcome {
+  readonly node: string
+  readonly from: number | null
+  readonly problem: string
+  readonly remedy: string
+}
+
+function outcomeText ({ node, from, problem, remedy }: Outcome, isAhead: boolean): string {
+  if (from === null) return `has not gone on at ${node}: ${problem}\n${remedy}`.trimEnd()
+  if (isAhead) return `was not moved back on ${node}: its store already has the events up to entry ${from - 1}`
+  return `goes on from entry ${from} on ${node}`
 }
 
 export const roleSeek = defineCommand({
@@ -42,13 +55,15 @@ export const roleSeek = defineCommand({
     const { from: wanted, nodes } = reply.item
     const isReplay = to === 'oldest' || typeof to === 'number'
     const ahead = nodes.filter(({ from }) => isReplay && from !== null && from !== wanted)
-    const lines = nodes.map(holder => holder.from === null
-      ? `${consumer} has not gone on at ${holder.node}: ${holder.problem}`
-      : `${consumer} goes on from entry ${holder.from} on ${holder.node}`)
-    showWritten(context, reply, lines.join('\n') || `${consumer} goes on when a node holds ${name}`)
-    for (const holder of ahead)
-      context.progress.print(`warning: the store on ${holder.node} is ahead; to replay its events, reset it first`)
-    if (ahead.length > 0) return EXIT.conflict
-    return nodes.some(({ from }) => from === null) ? EXIT.partial : EXIT.ok
+    const lines = nodes.map(holder => `${consumer} ${outcomeText(holder, ahead.includes(holder))}`)
+    if (ahead.length === 0 && nodes.every(({ from }) => from !== null)) {
+      showWritten(context, reply, lines.join('\n') || `${consumer} goes on when a node holds ${name}`)
+      return EXIT.ok
+    }
+    // The index of the move is left out, because it would read as a success.
+    context.output.show(resultOf(reply, () => lines.join('\n')))
+    if (ahead.length === 0) return EXIT.partial
+    context.progress.print('error: a store gets no event twice; to replay its events, reset it first, and seek again')
+    return EXIT.conflict
   }
 })
