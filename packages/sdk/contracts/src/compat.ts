@@ -39,6 +39,3 @@ export const DAMAGED_BACKUP = 'its backup is damaged'
 
 export const codeOfOlderReport = (text: string): ProblemCode =>
   text.includes(RESTORE_PROGRESS) ? 'restoring' : text.includes(DAMAGED_BACKUP) ? 'damaged-backup' : 'other'
-
-/** Release 0.1.5 stores no owner of an allow list, and takes the private networks for the `public: false` of a file. */
-export const UNTAGGED_ALLOW_OWNER = 'file'

@@ -1,7 +1,7 @@
 /** The *access rules* of a route: its password, its networks, and the directives that admit or deny clients. Pure. */
 import { containsRange, parseRange } from '../address-range.ts'
-import { UNTAGGED_ALLOW_OWNER } from '../compat.ts'
 import { PRIVATE_NETWORKS } from './claim.ts'
+import { UNTAGGED_ALLOW_OWNER } from './compat.ts'
 import { DIRECTIVES_MAX } from './route.ts'
 
 /** A capability of the deployer: it records access rules, moves routes, and knows `auth`, `redirect` and `compress`. */
