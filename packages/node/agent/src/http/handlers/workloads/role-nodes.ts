@@ -6,7 +6,7 @@ import { shippedRoleAt } from '@hivemind/catalogue'
 import { holdersOf, isUnreachable, type Role, runsOn } from '@hivemind/control'
 import { LIST_COMMANDS } from '@hivemind/role/protocol'
 import { timeText } from '../../../os/time.ts'
-import type { LocalRoleStatus } from '../../../roles/process/local-status.ts'
+import type { ConsumerStatus, LocalRoleStatus } from '../../../roles/process/local-status.ts'
 import type { NodeFacts } from '../../../roles/reach/handlers.ts'
 import type { MessageQuery } from '../../../roles/reach/message-log.ts'
 import type { FromNode } from '../../../roles/reach/role-reach.ts'
@@ -139,11 +139,17 @@ const byNode = (one: { readonly node: string }, other: { readonly node: string }
 
 const timeLimit = ({ deadlineMs }: AnyCall): number => Math.min(deadlineMs, NODE_MS)
 
+type ShownConsumer = NonNullable<RoleHere['consumers']>[number]
+
+/** The other fields serve only `role seek` and the problems. */
+const shownConsumer = ({ name, state, position, index, lag, entry, error }: ConsumerStatus): ShownConsumer =>
+  ({ name, state, position, index, lag, entry, error })
+
 export const hereOf = (
   { words, missingPackages = [], missingSecrets = [], consumers, ...status }: LocalRoleStatus
 ): RoleHere => ({
   ...status, words: [...words], missingPackages: [...missingPackages], missingSecrets: [...missingSecrets],
-  ...consumers && { consumers: consumers.map(({ skipTo: _skipTo, move: _move, ...shown }) => shown) }
+  ...consumers && { consumers: consumers.map(shownConsumer) }
 })
 
 /** Agents of 0.1.1 send no programs. */
