@@ -18,7 +18,7 @@ export const secretSet = defineCommand({
   about: 'Set a secret, and which roles may read it.',
   details: 'The value comes from --file, from stdin, or from a prompt that does not show it; it is never an argument. ' +
     'It can be any bytes, at most ' + `${LIMITS.secretBytesMax / 1024} KiB. A file is used as it is; when stdin has a ` +
-    'single line, its line end is dropped. The first secret of a cluster shows the recovery key of init again.',
+    'single line, its line end is dropped. If the cluster has to make a new recovery key, the command shows it.',
   examples: [
     'hivemind secret set provider-token --roles fleet',
     'hivemind secret set tls.key --file /etc/ssl/private/site.key --roles nginx',
