@@ -114,7 +114,9 @@ export class AddressMonitor {
     this.#addresses = next
     if (!isMoved) return
     runtime.feed({ type: 'addresses-changed', boot: directory.nextBoot(), addresses: next.advertise })
-    log.info({ before: before.advertise, now: next.advertise }, 'the address of this node has changed')
+    // At startup, `before` is only a guess that was made without the log.
+    if (known.length > 0 && known.join() !== next.advertise.join())
+      log.info({ before: known, now: next.advertise }, 'the address of this node has changed')
   }
 
   #surroundings (): Surroundings {

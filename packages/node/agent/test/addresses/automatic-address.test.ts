@@ -2,6 +2,7 @@
 import type { NetworkInterfaceInfo } from 'node:os'
 import type { HostNetwork } from '@hivemind/api/host-address'
 import t from 'tap'
+import { AddressMonitor } from '../../src/addresses/address-monitor.ts'
 import type { Surroundings } from '../../src/addresses/automatic-address.ts'
 import { chooseAddresses } from '../../src/addresses/node-addresses.ts'
 
@@ -20,6 +21,11 @@ const CASES: ReadonlyArray<readonly [title: string, Situation, listensOn: string
   ['shuns its bridge, even with a route to a peer', { has: { [BRIDGE]: '10.208.0.2' }, peers: ['10.208.0.3'] }, OLD],
   ['shuns a device that leads to no peer', { has: { docker0: '172.17.0.1' }, peers: ['10.0.0.6', 'b.test'] }, OLD],
   ['ignores a peer at an address of this machine', { has: { docker0: '172.17.0.1' }, peers: ['172.17.0.1'] }, OLD],
+  ['does not begin on a local bridge',
+    { has: { docker0: '172.17.0.1', 'br-0123456789ab': '172.18.0.1' }, known: '127.0.0.1' }, '127.0.0.1'],
+  ['leaves loopback when its link comes', { has: { docker0: '172.17.0.1', br0: OLD }, known: '127.0.0.1' }, OLD],
+  ['takes a local bridge that leads to a peer', { has: { virbr0: OLD }, known: '127.0.0.1', peers: ['10.0.0.6'] }, OLD],
+  ['keeps its address on a local bridge', { has: { virbr0: OLD, eth0: '10.1.0.5' }, defaultRoutes: ['eth0'] }, OLD],
   ['shuns a floating address', { has: { eth0: '10.0.0.100' }, floating: ['10.0.0.100'] }, OLD],
   ['shuns a link-local address', { has: { eth0: '169.254.1.1' }, device: 'eth0' }, OLD],
   ['shuns an IP version that no peer has', { has: { eth0: 'fd00::5' }, device: 'eth0', peers: ['10.0.0.6'] }, OLD],
@@ -54,3 +60,24 @@ for (const [title, situation, host] of CASES) {
     t.same(listen, [`${host}:7400`])
   })
 }
+
+t.test('a starting node logs a change only from an address that it has had', async t => {
+  const [guessed, former, now] = [['127.0.0.1:7400'], ['127.0.0.2:7400'], ['127.0.0.3:7400']]
+  const changesFrom = async (addresses: readonly string[]): Promise<readonly object[]> => {
+    const changes: object[] = []
+    const ignore = (): void => {}
+    const control = { members: new Map([['a', { id: 'a', addresses }]]), resources: new Map() }
+    const options = {
+      settings: { listen: now, advertise: null },
+      directory: { file: () => '', nextBoot: () => 1 },
+      runtime: { net: { self: 'a', moveTo: ignore }, control: () => control, feed: ignore, listen: ignore },
+      startCheck: { run: ignore },
+      log: { info: (change: object) => changes.push(change) }
+    }
+    await new AddressMonitor(options as never, { listen: guessed, advertise: guessed }).listen()
+    return changes
+  }
+  t.strictSame(await changesFrom(now), [])
+  t.strictSame(await changesFrom([]), [])
+  t.strictSame(await changesFrom(former), [{ before: former, now }])
+})

@@ -34,6 +34,9 @@ const ROUTE_REJECT = 0x200
 export const isOwnDevice = (device: string): boolean =>
   /^(hn[0-9a-z]{4}[a-z][0-9a-z]{7}|hm-[0-9a-f]{12})$/.test(device)
 
+/** The bridges of Docker, Podman, CNI, libvirt, LXC, LXD and Incus, which stay up while the machine has no link. */
+const LOCAL_BRIDGE = /^((docker|(cni-)?podman|cni|virbr|lxcbr|lxdbr|incusbr)\d+|docker_gwbridge|br-[0-9a-f]{12})$/
+
 export function readHostNetwork (): HostNetwork {
   const routes = parseRoutes(readRoutes('/proc/net/route'), readRoutes('/proc/net/ipv6_route'))
   return { interfaces: networkInterfaces(), defaultRoutes: defaultDevices(routes), routes }
@@ -78,7 +81,7 @@ function parseIpv6Row (line: string): readonly RouteRow[] {
  * The preferred address for other machines: on the interface of the default route, IPv4 before IPv6. Link-local IPv4
  * addresses come last, and link-local IPv6 addresses are never used, since they are ambiguous without an interface.
  *
- * @returns null when the machine has addresses only on loopback and on hivemind's own devices
+ * @returns null when the machine has addresses only on loopback, on hivemind's own devices and on local bridges
  */
 export function hostAddress (
   { interfaces, defaultRoutes: routes }: HostNetwork = readHostNetwork(),
@@ -87,6 +90,7 @@ export function hostAddress (
   const ranked = Object.entries(interfaces).flatMap(([name, addresses = []]) => {
     if (isOwnDevice(name)) return []
     const route = routes.indexOf(name)
+    if (route === -1 && LOCAL_BRIDGE.test(name)) return []
     return addresses
       .filter(({ internal, family, address }) => !internal && families.includes(family) && !/^fe[89ab]/i.test(address))
       .map(({ family, address }) => ({
