@@ -4,8 +4,11 @@
 -- After a login, the next one with the same secret has to wait for a multiple of the time that it took. That time is
 -- measured, because it depends on the machine, the hash and the password, and because nginx hashes nothing for a client
 -- that it refuses by its address. Each worker keeps its own account.
+--
+-- A browser sends the password with each asset of a page, so a worker remembers the logins that nginx has accepted.
 
 local time = require 'resty.core.time'
+local lrucache = require 'resty.lrucache'
 local error_page = require 'error_page'
 local statistics = require 'statistics'
 
@@ -23,7 +26,10 @@ local WAIT_SECONDS_MAX = 10
 --- A request oversleeps by up to this part of the time that it has waited, so that a crowd does not wake together.
 local JITTER = 0.1
 local SLEEP_SECONDS_MIN = 0.001
+local REMEMBERED_MAX, REMEMBERED_SECONDS = 1000, 60
 
+--- The fingerprints of accepted logins.
+local accepted = assert(lrucache.new(REMEMBERED_MAX))
 --- When the next login may begin, by secret.
 local paused_until = {}
 --- The login that is being measured: its `secret`, and the worker's `cpu_seconds` at its start.
@@ -85,10 +91,18 @@ local function password_bytes(user)
   return math.floor(#encoded * 3 / 4) - #user - 1
 end
 
---- rewrite_by_lua: called last, so that nginx checks the password before the worker turns to another request. This
--- admits nobody by itself.
--- @param secret the name of the route's users
-function M.pace(secret)
+--- Covers the request's credentials and all users, so that a change of these counts at once. Nil without the file.
+local function fingerprint(path)
+  local file = io.open(ngx.config.prefix() .. path, 'rb')
+  if not file then return nil end
+  local users = file:read('*a')
+  file:close()
+  return users and ngx.hmac_sha1(users, ngx.var.http_authorization)
+end
+
+--- rewrite_by_lua: called last, so that nginx checks the password before the worker turns to another request.
+-- @param secret the name of the route's users @param path their file, if the route remembers logins
+function M.pace(secret, path)
   local user = ngx.var.remote_user
   if not user then return end
   if password_bytes(user) > PASSWORD_BYTES_MAX then
@@ -99,7 +113,20 @@ function M.pace(secret)
     statistics.limited(ngx.var.hive_route)
     return error_page.limited(WAIT_SECONDS_MAX)
   end
+  -- A remembered login waits for its turn too. Otherwise a quick answer would confirm guesses without any limit.
+  local login = path and fingerprint(path)
+  if login and accepted:get(login) then
+    ngx.var.hive_realm = 'off'
+    return
+  end
+  ngx.ctx.login = login
   begin_measurement(secret)
+end
+
+--- access_by_lua: nginx has accepted the password. If the file has changed meanwhile, it is unknown by which users.
+function M.remember(path)
+  local login = ngx.ctx.login
+  if login and login == fingerprint(path) then accepted:set(login, true, REMEMBERED_SECONDS) end
 end
 
 return M

@@ -3,7 +3,7 @@
  * into Lua for each phase of a request. A location for gRPC is rendered as for HTTP, and then translated. Pure.
  */
 import { cacheSeconds } from '@hivemind/contracts'
-import { accessLines, loginPacing } from '../routes/access.ts'
+import { accessLines, loginMemory, loginPacing } from '../routes/access.ts'
 import { buffersBodies, type Directive, directiveText, type Line } from '../routes/directive.ts'
 import { encryptionOf, hasCertificate, secureConnection } from '../routes/encryption.ts'
 import { canHold } from '../routes/groups.ts'
@@ -95,7 +95,7 @@ const checks = (route: Route): readonly Line[] =>
 
 /** The Lua calls after the checks of networks and passwords. Another cluster is tried before a request is held. */
 function afterAccess (route: Route): readonly Line[] {
-  const calls = [clusterChoice(route), holdCheck(route)].filter(call => call !== '').join(' ')
+  const calls = [loginMemory(route), clusterChoice(route), holdCheck(route)].filter(call => call !== '').join(' ')
   return calls === '' ? [] : [`access_by_lua_block { ${calls} }`]
 }
 

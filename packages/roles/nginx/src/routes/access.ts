@@ -27,11 +27,25 @@ function authLines ({ auth = '', directives }: Access): readonly Directive[] {
     throw new SyntaxError(`auth "${auth}": expected the name of a secret that begins with "nginx.", such as nginx.staff`)
   if (directives.some(([name]) => name === 'return'))
     throw new SyntaxError('auth: the directive "return" would override it; remove that')
-  return [['auth_basic', 'Restricted'], ['auth_basic_user_file', `${FILES.users}/${auth}`]]
+  // Lua turns the realm off for a login that it remembers. Each location resets it, as a request may pass several.
+  return [['set', '$hive_realm', 'Restricted'], ['auth_basic', '$hive_realm'], ['auth_basic_user_file', userFile(auth)]]
 }
 
+const userFile = (auth: string): string => `${FILES.users}/${auth}`
+
+/** With `satisfy any`, Lua cannot tell whether the password was right, and its mere call would admit the request. */
+const needsAllChecks = ({ directives }: Access): boolean => !directives.some(([name]) => name === 'satisfy')
+
 /** The Lua call that limits the time spent on passwords; empty for a route without `auth`. */
-export const loginPacing = ({ auth = '' }: Access): string => auth === '' ? '' : `require('logins').pace('${auth}')`
+export function loginPacing (route: Access): string {
+  if (!route.auth) return ''
+  const file = needsAllChecks(route) ? `, '${userFile(route.auth)}'` : ''
+  return `require('logins').pace('${route.auth}'${file})`
+}
+
+/** The Lua call that remembers an accepted login; empty for a route that cannot. */
+export const loginMemory = (route: Access): string =>
+  route.auth && needsAllChecks(route) ? `require('logins').remember('${userFile(route.auth)}')` : ''
 
 const isProtected = (route: Access): boolean => accessLines(route).length > 0
 

@@ -1,7 +1,7 @@
 /** Neither a costly hash nor a long password lets the logins of one site take the workers of all. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { findCostlyHashes, writeUserFiles } from '../../src/secrets/user-files.ts'
 import { type Answer, Nginx, route, skip } from '../nginx.ts'
@@ -23,17 +23,27 @@ t.test('nginx limits the work for passwords', { skip }, async t => {
   t.teardown(async () => await nginx.stop())
   const preview = route('preview', '/', 'service:app', { auth: 'nginx.preview' })
   const routes = [
-    preview, route('staff', '/', 'service:app', { auth: 'nginx.staff' }), route('shop', '/', 'service:app')
+    route('staff', '/', 'service:app', { auth: 'nginx.staff' }), route('shop', '/', 'service:app'),
+    route('either', '/', 'service:app', { auth: 'nginx.preview', directives: ['satisfy any', 'deny all'] }),
+    route('closed', '/', 'service:app', { auth: 'nginx.preview', allow: ['192.0.2.0/24'] }),
+    route('preview', '/staff', 'service:app', { auth: 'nginx.staff' }),
+    route('preview', '/detour', 'service:detour', { auth: 'nginx.preview' }), preview
   ]
   await nginx.start(routes)
-  await nginx.putInstances({ 'service:app': [await nginx.serve('app')] })
+  const detour = await nginx.serve('detour', (_, answer) => answer.setHeader('x-accel-redirect', '/staff').end())
+  await nginx.putInstances({ 'service:app': [await nginx.serve('app')], 'service:detour': [detour] })
   const staff = `bob:${execFileSync('openssl', ['passwd', '-6', 'right'])}`
   const setUsers = async (...lines: readonly string[]): Promise<unknown> => await writeUserFiles({
     view: { routes }, again: () => {}, secret: async name => name === preview.auth ? lines.join('\n') : staff
   })
-  const logIn = async (login: string, host = 'preview'): Promise<Answer> =>
-    await nginx.ask(host, '/', { headers: { authorization: `Basic ${btoa(login)}` } })
+  const logIn = async (login: string, host = 'preview', path = '/'): Promise<Answer> =>
+    await nginx.ask(host, path, { headers: { authorization: `Basic ${btoa(login)}` } })
   const statusOf = async (login: string, host?: string): Promise<number> => (await logIn(login, host)).status
+
+  await t.test('a wrong password is not remembered, even as the first request of a worker', async t => {
+    await setUsers(staff)
+    t.same([await statusOf('bob:wrong'), await statusOf('bob:wrong')], [401, 401])
+  })
 
   await t.test('a password may have 256 bytes', async t => {
     for (const name of ['a', 'an', 'ann'])
@@ -62,6 +72,29 @@ t.test('nginx limits the work for passwords', { skip }, async t => {
   await t.test('the requests of a page with an ordinary hash all pass', async t => {
     const statuses = await Promise.all(Array.from({ length: 50 }, async () => await statusOf('bob:right', 'staff')))
     t.same([...new Set(statuses)], [200])
+  })
+
+  await t.test('so do those with a costly hash', async t => {
+    await setUsers(`eve:${COSTLY}`)
+    const statuses = await Promise.all(Array.from({ length: 40 }, async () => await statusOf('eve:right')))
+    t.same([...new Set(statuses)], [200])
+  })
+
+  await t.test('a remembered login opens nothing else', async t => {
+    await setUsers(`ann:${sha1('right')}`)
+    t.same([await statusOf('ann:right'), await statusOf('ann:right', 'either')], [200, 200])
+    for (const host of ['either', 'preview', 'preview'])
+      for (const login of ['ann:wrong', 'eve:right']) t.equal(await statusOf(login, host), 401, `${login} at ${host}`)
+    t.equal((await nginx.ask('preview', '/')).headers['www-authenticate'], 'Basic realm="Restricted"')
+    t.same([await statusOf('ann:right', 'staff'), await statusOf('ann:right', 'closed')], [401, 403])
+    t.equal((await logIn('ann:right', 'preview', '/detour')).status, 401)
+  })
+
+  await t.test('a remembered login ends with its password or its file', async t => {
+    await setUsers(`ann:${sha1('new')}`)
+    t.same([await statusOf('ann:right'), await statusOf('ann:new')], [401, 200])
+    rmSync('users/nginx.preview')
+    t.equal(await statusOf('ann:new'), 403)
   })
 
   await t.test('other sites answer while costly logins wait, and too many of these get status 429', async t => {
