@@ -185,6 +185,7 @@ local function refuse()
     if name ~= 'connection' then ngx.header[name] = nil end
   end
   ngx.status, ngx.header['Content-Length'], ngx.header['Cache-Control'] = ngx.HTTP_GATEWAY_TIMEOUT, 0, 'no-store'
+  var.hive_cache_status = ''
   ngx.req.set_method(ngx.HTTP_HEAD) -- So that nginx sends no body.
 end
 
@@ -209,8 +210,9 @@ end
 function M.filter(hidden)
   local request, changed_url = ngx.ctx.cache, ngx.ctx.changed_url
   if changed_url and var.upstream_status and ngx.status < 400 then index.forget_url(changed_url) end -- RFC 9111 4.4
-  local status = request and var.upstream_cache_status
-  if not status then return end
+  local status = var.upstream_cache_status
+  var.hive_cache_status = status or ''
+  if not request or not status then return end
   if FROM_INSTANCE[status] then store(request, hidden) else reuse(request, status) end
 end
 

@@ -99,6 +99,7 @@ local function targeted_lifetime(answer)
 end
 
 local function forbids_stale(directives)
+  if whole_number(directives['stale-if-error']) == 0 then return true end
   return (directives['must-revalidate'] or directives['proxy-revalidate'] or directives['s-maxage']) ~= nil
 end
 

@@ -41,7 +41,7 @@ const hiddenControls = (route: CachedRoute): readonly string[] => [...headerLine
 export function cacheDirectives ({ cache }: Pick<CachedRoute, 'cache'>): ReadonlyArray<Directive | string> {
   const seconds = cacheSeconds(cache)
   return seconds === 0 ? [] : [
-    ['set', '$hive_path', '$uri'], ['set', '$hive_cache_file', ''],
+    ['set', '$hive_path', '$uri'], ['set', '$hive_cache_file', ''], ['set', '$hive_cache_status', ''],
     ['set', '$hive_cache_bypass', '1'], ['set', '$hive_cache_unkept', '1'],
     "log_by_lua_block { require('cache').log() require('proxy').log() }",
     ['proxy_cache', 'hive'], ['proxy_cache_key', '$hive_cache_file'],
@@ -50,7 +50,7 @@ export function cacheDirectives ({ cache }: Pick<CachedRoute, 'cache'>): Readonl
     ['proxy_cache_lock', 'on'], ['proxy_cache_lock_timeout', '2s'],
     ['proxy_cache_revalidate', 'on'],
     ['proxy_cache_use_stale', 'error', 'timeout', 'updating', 'http_502', 'http_503', 'http_504'],
-    ['proxy_hide_header', 'X-Cache'], ['add_header', 'X-Cache', '$upstream_cache_status', 'always']
+    ['proxy_hide_header', 'X-Cache'], ['add_header', 'X-Cache', '$hive_cache_status', 'always']
   ]
 }
 

@@ -9,7 +9,8 @@ import { Nginx, route, skip } from '../nginx.ts'
 const STRICT = [
   'cache-control=max-age=1,must-revalidate', 'cache-control=max-age=1,Proxy-Revalidate', 'cache-control=s-maxage=1',
   'cache-control=max-age=1&cache-control=must-revalidate', 'cache-control=s-maxage=1,stale-if-error=60',
-  'cache-control=s-maxage=1&cache-control=max-age=600'
+  'cache-control=s-maxage=1&cache-control=max-age=600', 'cache-control=max-age=1,stale-if-error=0',
+  'cache-control=max-age=1&cdn-cache-control=stale-if-error=0'
 ]
 const LENIENT = 'cache-control=max-age=1'
 const AGED = 'cache-control=max-age=600&age=599'
@@ -86,7 +87,7 @@ t.test('cached answers expire and are renewed', { skip }, async t => {
     socket.write(`GET ${refused} HTTP/1.1\r\nHost: x.test\r\n\r\nGET /young HTTP/1.0\r\nHost: x.test\r\n\r\n`)
     const [error = '', next] = (await textOf(socket)).split('\r\n\r\n')
     t.match([error, error, next], [/^HTTP\/1.1 504 /, /^Content-Length: 0/m, /^HTTP\/1.1 200 /])
-    t.notMatch(error, /old|etag|s-maxage/i)
+    t.notMatch(error, /old|etag|s-maxage|x-cache/i)
   })
 
   await t.test('an answer with no-cache is never used without the instance', async t => {
