@@ -4,6 +4,7 @@
 
 local index = require 'cache_index'
 local instances = require 'instances'
+local proxy = require 'proxy'
 local rules = require 'cache_rules'
 
 local M = {}
@@ -95,8 +96,32 @@ function M.look_up(route, id, seconds, ignores_cookies, replaced)
   if not is_bypassed then var.hive_cache_bypass = '' end
   ngx.ctx.cache = {
     name = name, url = url, key = key, entry = entry, headers = headers, seconds = seconds,
-    ignores_cookies = ignores_cookies, renews = renews
+    ignores_cookies = ignores_cookies, renews = renews, id = id
   }
+  local may_fall_back = is_bypassed and entry.received and not entry.is_strict and not is_misdated(entry)
+  local proxied = may_fall_back and proxy.request()
+  if proxied then proxied.fallback = ngx.ctx.cache end
+end
+
+--- Called before the page of an error. A stale file that nginx takes for fresh was bypassed, so nginx does not use it
+-- in an outage by itself. This returns if there is no such file.
+function M.fall_back()
+  local proxied = proxy.request()
+  local request = proxied and proxied.fallback
+  if not request or request.has_failed or ngx.status == ngx.HTTP_INTERNAL_SERVER_ERROR then return end
+  local has_file = index.compare(request.key, request.entry)
+  if not has_file then return end
+  request.has_failed = true
+  proxy.give_up(proxied)
+  return ngx.exec('@hive_stale_' .. request.id)
+end
+
+--- rewrite_by_lua of the location for stale files, which only `fall_back` may send a request to.
+function M.read_stale()
+  local proxied = proxy.request()
+  local request = proxied and proxied.fallback
+  if not request or not request.has_failed then return ngx.exit(ngx.HTTP_NOT_FOUND) end
+  ngx.ctx.cache, var.hive_cache_bypass = request, ''
 end
 
 --- Whether a fresh answer to the present request is kept.
@@ -211,6 +236,7 @@ function M.filter(hidden)
   local request, changed_url = ngx.ctx.cache, ngx.ctx.changed_url
   if changed_url and var.upstream_status and ngx.status < 400 then index.forget_url(changed_url) end -- RFC 9111 4.4
   local status = var.upstream_cache_status
+  if status == 'HIT' and request and request.has_failed then status = 'STALE' end
   var.hive_cache_status = status or ''
   if not request or not status then return end
   if FROM_INSTANCE[status] then store(request, hidden) else reuse(request, status) end

@@ -2,8 +2,8 @@
 --
 -- These do not make a request personal: the cookie of `--sticky`, cookies sent to a bucket, the request ids of large
 -- CDNs, and headers that `--request-header` replaces, unless a directive uses a variable.
--- An answer that arrived with an `Age` is not served stale for that many seconds after it expires. After a 304, an
--- answer is fresh again with its old headers.
+-- An answer that arrived with an `Age` expires earlier than nginx thinks. Meanwhile it is served stale only if no
+-- instance answers. After a 304, an answer is fresh again with its old headers.
 --
 -- Headers that are targeted at CDNs (RFC 9213) only restrict. What they allow may rely on a CDN's own keys and purges.
 

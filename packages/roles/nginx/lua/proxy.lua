@@ -79,7 +79,7 @@ local function reset(request, plan, now)
   request.plan, request.route, request.pool, request.slots = plan, plan.route, plan.pool, plan.slots or false
   request.tried, request.attempts, request.instance, request.status, request.now = NOTHING_TRIED, 0, false, false, now
   request.is_doubtful, request.is_websocket, request.situation, request.slow_ms = false, false, false, false
-  request.last_instances = false
+  request.last_instances, request.fallback = false, false
   return request
 end
 
@@ -127,6 +127,16 @@ end
 --- The request leaves its location after an error.
 function M.end_attempt(request)
   finish_attempt(request, answers.final(request.plan.grpc))
+end
+
+--- The request has failed, and is answered in another location without a further attempt.
+function M.give_up(request)
+  request.now = clock()
+  M.end_attempt(request)
+  -- A shadow must not take that answer for one of the instance.
+  if request.tapped and request.tapped.path then request.tapped.is_redirected = true end
+  request.status = request.status or ngx.status
+  ngx.status = ngx.HTTP_OK -- nginx would put the error in place of the next status.
 end
 
 --- Shared memory expires by the system clock, which may be set back. So the mark of a failure also has its end.

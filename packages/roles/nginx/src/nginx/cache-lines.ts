@@ -1,7 +1,7 @@
 /** The lines of `nginx.conf` for routes with a cache. Pure. */
 import { createHash } from 'node:crypto'
 import { cacheSeconds, type RouteDefinition } from '@hivemind/contracts'
-import type { Directive } from '../routes/directive.ts'
+import type { Directive, Line } from '../routes/directive.ts'
 import { headerLines } from '../routes/headers.ts'
 
 type CacheField = 'path' | 'to' | 'cache' | 'requestHeaders' | 'responseHeaders'
@@ -14,13 +14,18 @@ interface CachedRoute extends Readonly<Pick<RouteDefinition, CacheField>> {
 /** The cache outlives an upgrade. Raise this when `lua/cache_rules.lua` forbids answers that it has kept before. */
 const RULES_VERSION = 2
 
+/** It covers every setting that changes the request or the lifetime, so such a change invalidates the cache. */
+function digestOf ({ id, path, to, cache, requestHeaders = [], directives }: CachedRoute): string {
+  const settings = [RULES_VERSION, id, path, to, cacheSeconds(cache), requestHeaders, directives]
+  return createHash('sha256').update(JSON.stringify(settings)).digest('hex').slice(0, 16)
+}
+
 /** The Lua call that looks a request up in the cache; empty for a route without a cache. */
-export function cacheCheck ({ id, path, to, cache, requestHeaders = [], directives }: CachedRoute): string {
+export function cacheCheck (route: CachedRoute): string {
+  const { id, to, cache, requestHeaders = [], directives } = route
   const seconds = cacheSeconds(cache)
   if (seconds === 0) return ''
-  // The digest covers every setting that changes the request or the lifetime, so such a change invalidates the cache.
-  const settings = [RULES_VERSION, id, path, to, seconds, requestHeaders, directives]
-  const digest = createHash('sha256').update(JSON.stringify(settings)).digest('hex').slice(0, 16)
+  const digest = digestOf(route)
   // Headers that the route replaces cannot affect the answer, unless a variable in a directive passes them on.
   const replaced = directives.flat().some(word => word.includes('$')) ? []
     : requestHeaders.flatMap(header => /^\s*([\w-]+)/.exec(header)?.[1]?.toLowerCase() ?? [])
@@ -53,6 +58,23 @@ export function cacheDirectives ({ cache }: Pick<CachedRoute, 'cache'>): Readonl
     ['proxy_hide_header', 'X-Cache'], ['add_header', 'X-Cache', '$hive_cache_status', 'always']
   ]
 }
+
+/** The Lua call that may send a stale answer instead of the error page; empty for a host without a cache. */
+export const fallbackCall = (routes: readonly CachedRoute[]): string =>
+  routes.some(({ cache }) => cacheSeconds(cache) > 0) ? "require('cache').fall_back() " : ''
+
+const preparesRequest = (line: Line): boolean =>
+  /^(set|set_by_lua_block|rewrite)\b/.test(typeof line === 'string' ? line : line[0])
+
+/**
+ * The named location that sends such an answer, with the route's headers and access rules.
+ *
+ * @param own - the lines with which the route sends requests to its instances
+ */
+export const staleLocation = (route: CachedRoute, own: readonly Line[]): readonly [string, readonly Line[]] => [
+  `@hive_stale_${digestOf(route)}`,
+  ["rewrite_by_lua_block { require('cache').read_stale() }", ...own.filter(line => !preparesRequest(line))]
+]
 
 /** The cache of all routes, for the `http` block. Both indexes have room for about 250,000 answers. */
 export const cacheStorage = (mib: number): string => `  proxy_cache_path cache levels=1:2 keys_zone=hive:32m max_size=${

@@ -16,7 +16,7 @@ import type { Route } from '../routes/route.ts'
 import { cacheStorage } from './cache-lines.ts'
 import { visitorLines } from './cluster-lines.ts'
 import { type ForwardingSettings, forwardingPart, REQUEST_HEADERS } from './forwarding.ts'
-import { clusterLocationsOf, errorLocationsOf, locationsOf } from './location.ts'
+import { clusterLocationsOf, errorLocationsOf, locationsOf, staleLocationOf } from './location.ts'
 import { STREAM_MODULE, streamPart, type TcpServer } from './stream-lines.ts'
 import { UPSTREAM_DEFAULTS, upstreamsPart } from './upstreams.ts'
 
@@ -231,7 +231,7 @@ function server (host: string, routes: readonly Route[], settings: Settings): st
   const first = (route: Route): string => refusal(route) + https.redirect(route)
   const locations = routes.toSorted(bySpecificity)
     .map(route => locationsOf(route, usesPatterns, first(route), settings.withBodies?.includes(route.name)))
-    .concat(routes.map(clusterLocationsOf))
+    .concat(routes.map(clusterLocationsOf), routes.map(staleLocationOf))
   const root = routes.some(({ path }) => path === '/') ? '' : '    location / { return 404; }\n'
   return `  server {
 ${listenLines(settings, isDefault)}    server_name ${isDefault ? '_' : host};

@@ -13,7 +13,7 @@ import { limitCheck } from '../routes/rate-limit.ts'
 import { canBeTapped, type Route } from '../routes/route.ts'
 import { type BucketTarget, hostHeader, isProxied, type ProxiedTarget, type RedirectTarget } from '../routes/target.ts'
 import type { View } from '../view.ts'
-import { cacheCheck, cacheDirectives, cacheFilter } from './cache-lines.ts'
+import { cacheCheck, cacheDirectives, cacheFilter, fallbackCall, staleLocation } from './cache-lines.ts'
 import {
   clusterChoice, exchangeLines, namedLocations, recoveryCall, refusalLines, visitorCheck
 } from './cluster-lines.ts'
@@ -41,9 +41,16 @@ export function locationsOf (route: Route, usesPatterns: boolean, first = '', ke
 export const clusterLocationsOf = (route: Route): string => route.clusters === undefined ? ''
   : namedLocations(route, ownLines(route, '/', false)).map(([name, lines]) => locationText(name, lines)).join('')
 
+/** The location by which a route with a cache answers in an outage. */
+export function staleLocationOf (route: Route): string {
+  const isCached = cacheSeconds(route.cache) > 0 && route.maintenance === '' && route.targets.every(isProxied)
+  return isCached ? locationText(...staleLocation(route, ownLines(route, '/', false))) : ''
+}
+
 /** The locations that answer errors. Routes with the same headers share one. @param routes - those of a host */
 export function errorLocationsOf (routes: readonly Route[]): string {
-  const answer = `content_by_lua_block { ${recoveryCall(routes)}require('error_page').answer() }`
+  const remedies = recoveryCall(routes) + fallbackCall(routes)
+  const answer = `content_by_lua_block { ${remedies}require('error_page').answer() }`
   const byName = new Map([[], ...routes.map(errorHeaders)].map(headers => [errorLocation(headers), headers]))
   return [...byName].map(([name, headers]) => locationText(name, withCustom([[answer], headers]))).join('')
 }

@@ -1,4 +1,5 @@
 /** Headers for CDNs, such as `CDN-Cache-Control` (RFC 9213), restrict the cache and never widen it. */
+import { rmSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { Nginx, route, skip } from '../nginx.ts'
@@ -11,14 +12,18 @@ t.test('the cache obeys the restrictions in headers for CDNs', { skip }, async t
   t.teardown(async () => await nginx.stop())
   const hosts = {
     plain: {},
+    linked: { clusters: ['http://127.0.0.1:1'] },
+    based: { to: ['service:app/v2'] },
+    rewritten: { directives: ['rewrite ^/(.*)$ /app/$1 break'] },
     replaced: { responseHeaders: NAMES.map(name => `${name}: max-age=600`) },
     hidden: { directives: NAMES.map(name => `proxy_hide_header ${name}`) }
   }
-  await nginx.start(Object.entries(hosts)
+  await nginx.start(Object.entries({ ...hosts, bucket: { to: ['bucket:http://store.test/shop'] } })
     .map(([host, own]) => route(host, '/', 'service:app', { cache: '10m', ...own })))
   /** It answers with the client's name, and with the query as headers. */
   const app = await nginx.serve('app', ({ url = '', headers }, answer) => {
     if (headers['user-agent'] === 'unlucky') return void answer.writeHead(503).end()
+    if (headers['user-agent'] === 'dropped') return void answer.destroy()
     for (const [name, value] of new URL(url, 'http://x').searchParams) answer.appendHeader(name, value)
     answer.end(headers['user-agent'])
   })
@@ -55,5 +60,31 @@ t.test('the cache obeys the restrictions in headers for CDNs', { skip }, async t
     await delay(2_100)
     t.equal(await pageOf('bob', short), 'bob')
     t.equal(await pageOf('unlucky', strict), '')
+  })
+
+  await t.test('in an outage, an answer with a shortened lifetime is used stale unless it forbids that', async t => {
+    const short = `${PUBLIC}&cdn-cache-control=max-age=1&vary=accept`
+    const strict = `${short}&cdn-cache-control=stale-if-error=0`
+    const outcome = async (query: string, host = 'plain', own = {}): Promise<string> => {
+      const sent = { 'user-agent': 'dropped', ...own }
+      const { status, headers, text } = await nginx.ask(host, `/?${query}`, { headers: sent })
+      return status === 200 ? `${headers['x-cache']} ${text}` : String(status)
+    }
+    for (const host of Object.keys(hosts)) await pageOf('ann', short, host)
+    await pageOf('ann', strict)
+    await delay(1_100)
+    for (const host of Object.keys(hosts)) t.equal(await outcome(short, host), 'STALE ann', host)
+    t.equal(await outcome(strict), '502')
+
+    await nginx.putInstances({ 'service:app': [] })
+    t.equal(await outcome(short), 'STALE ann')
+    t.equal((await nginx.ask('replaced', `/?${short}`)).headers['cdn-cache-control'], 'max-age=600')
+    for (const own of [{ accept: 'text/css' }, { authorization: 'Bearer bob' }])
+      t.match(await outcome(short, 'plain', own), /^50[23]$/, 'the answer is not for this request')
+
+    await nginx.putInstances({ 'service:app': [app] })
+    t.equal(await pageOf('bob', short), 'bob')
+    rmSync(`${nginx.directory}/cache`, { recursive: true })
+    t.equal(await outcome(short, 'hidden'), '502', 'the file is gone')
   })
 })
