@@ -200,7 +200,7 @@ t.test('the private networks stay if somebody has set them by hand, also when th
   t.strictSame(audiences(model), { 'a.test': 'private networks' })
 })
 
-t.test('the lists of release 0.1.5 keep their meaning, and get their owners when the upgrade is finished', async t => {
+t.test('the lists of release 0.1.5 keep their meaning, and get their owners only with their next change', async t => {
   let lacking = RULE_OWNERS
   const model = new (class extends Model {
     override get view () {
@@ -217,8 +217,9 @@ t.test('the lists of release 0.1.5 keep their meaning, and get their owners when
   lacking = ''
   model.killHolder()
   await model.wait(5_000)
-  t.strictSame(owners(), ['file', 'route'])
+  t.strictSame(owners(), [undefined, undefined])
   await apply(t, model, site(at('a.test'), at('a.test/api')))
+  t.equal(owners().includes('route'), true)
   t.strictSame(audiences(model), { 'a.test': 'everybody', 'a.test_api': 'private networks' })
 })
 

@@ -8,8 +8,8 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  ALLOW_OWNER_TAG, type ApplicationSettings, bySpecificity, FILED_USERS_TAG, isMoving, isUdp, lifeOf, type Match,
-  type Purge, ROUTE, type RouteGroup, routeEntryOf, TCP_IDLE_SECONDS
+  ALLOW_OWNER_TAG, type ApplicationSettings, bySpecificity, FILED_USERS_TAG, isDeclaredPrivate, isMoving, isUdp, lifeOf,
+  type Match, type Purge, ROUTE, type RouteGroup, routeEntryOf, TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { supportsHolds, supportsRuleOwners } from '../../compat.ts'
@@ -128,10 +128,16 @@ function planRoute (claims: Claims, access: ReleaseAccess, rollout: RolloutState
     const fields = { definition, keys: [ingress.key], tags }
     return [create(ROUTE.name, ingress.route, fields, `${plan.service.name} has it`)]
   }
-  const hasSameOwners = [FILED_USERS_TAG, ALLOW_OWNER_TAG].every(name => tags[name] === row.tags[name])
-  if (isDeepStrictEqual(definition, row.definition) && hasSameOwners) return []
+  if (isDeepStrictEqual(definition, row.definition) && hasSameOwners(row, tags)) return []
   const reason = `${describe(definition)}${definition['hold'] === true ? '; requests wait while none serves' : ''}`
   return [change(row, { definition, tags }, reason, rollout.lastChangeOf(plan.replicas.map(replica => replica.row)))]
+}
+
+/** A route of release 0.1.5 names no owner of its allow list. It is left alone while the tag would change nothing. */
+function hasSameOwners ({ definition: { allow }, tags: present }: ResourceRow, wanted: ResourceRow['tags']): boolean {
+  if (wanted[FILED_USERS_TAG] !== present[FILED_USERS_TAG]) return false
+  if (present[ALLOW_OWNER_TAG] !== undefined) return wanted[ALLOW_OWNER_TAG] === present[ALLOW_OWNER_TAG]
+  return isDeclaredPrivate(allow, wanted) === isDeclaredPrivate(allow, present)
 }
 
 const isUp = ({ phase, health = 'healthy' }: Replica): boolean => phase === 'running' && health === 'healthy'
