@@ -27,11 +27,14 @@ export const ADMIN = { asker: { permission: 'admin' }, author: 'person:ann@a' } 
 const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex')
 export const imageOf = (content: string, app = 'shop'): string => imageNameOf(app, hashOf(content))
 
-/** Each service has the fields of a spec, and `environment` and `content` of its image beside them. */
+/** Each service has the fields of a spec, and beside them `environment`, `secretTexts` and `content` of its image. */
 export const compiled = (services: Services, app = 'shop') => ({
   name: app,
-  services: Object.entries(services).map(([name, { environment = {}, content = 'v1', ...spec }]) =>
-    ({ name, spec: { image: imageOf(String(content), app), ...spec }, private: { environment } }))
+  services: Object.entries(services).map(([name, { environment = {}, secretTexts, content = 'v1', ...spec }]) => ({
+    name,
+    spec: { image: imageOf(String(content), app), ...spec },
+    private: { environment, ...secretTexts !== undefined && { secrets: secretTexts } }
+  }))
 })
 
 export class Deployer {

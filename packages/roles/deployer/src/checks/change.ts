@@ -70,6 +70,8 @@ export interface ReleaseRequest
   /** The new lifetime of a preview. */
   readonly preview?: App['preview']
   readonly copyOf?: App['copyOf']
+  /** What the volumes of a new copy get. */
+  readonly filling?: Filling
   readonly schedules: Schedules
   readonly noStart?: boolean | undefined
   readonly safeguards?: Safeguards | undefined
@@ -113,6 +115,12 @@ export interface ProposedRestore {
   /** The services that restart on the new volumes. */
   readonly restarted: readonly string[]
 }
+
+/** Where the data of new volumes comes from. */
+export type Filling = Pick<ProposedRestore, 'request' | 'selection'>
+
+/** A restore fills volumes, and so does a new copy. */
+export const fillingOf = ({ restore, release }: Change): Filling | undefined => restore ?? release?.request.filling
 
 export interface ProposedRun { readonly record: Run, readonly service: ServiceVersion }
 

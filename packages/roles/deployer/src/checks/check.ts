@@ -33,10 +33,12 @@ export const note = (lines: Lines): Consequence[] => consequencesOf('note', 'not
 const hasPart = <Part extends keyof Change>(change: Change, part: Part): change is ChangeWith<Part> =>
   change[part] !== undefined
 
-/** A check of a part that only some changes have finds nothing in the others. */
+/** A check of a part that only some changes have finds nothing in the others. It keeps the name of its function. */
 function ofPart<Part extends keyof Change> (part: Part, applies: (change: ChangeWith<Part>) => boolean = () => true) {
-  return (run: (change: ChangeWith<Part>) => readonly Consequence[]): Check['run'] =>
-    change => hasPart(change, part) && applies(change) ? run(change) : []
+  return (run: (change: ChangeWith<Part>) => readonly Consequence[]): Check['run'] => {
+    const guarded: Check['run'] = change => hasPart(change, part) && applies(change) ? run(change) : []
+    return Object.defineProperty(guarded, 'name', { value: run.name })
+  }
 }
 
 export const ofRelease = ofPart('release')

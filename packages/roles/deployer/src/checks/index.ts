@@ -75,7 +75,7 @@ export const CHECKS: readonly Check[] = [
   { run: ofRestore(restores.incompleteSet), shownTo: 'anybody' },
   { run: ofRestore(restores.healthyVolumes), shownTo: 'anybody' },
   { run: ofRestore(restores.newerData), shownTo: 'anybody' },
-  { run: ofRestore(restores.mixedBackups), shownTo: 'anybody' },
+  { run: restores.mixedBackups, shownTo: 'anybody' },
 
   // Can its services run, and reach each other?
   { run: services.missingImages, shownTo: 'anybody' },

@@ -3,7 +3,7 @@
 import { adviceText, type Consequence, hasOtherSource, newerDataWarnings, recoveryAdvice } from '@hivemind/contracts'
 import { listed, someOf } from '../lists.ts'
 import { usersOf } from '../restores/volumes.ts'
-import type { ChangeWith } from './change.ts'
+import { type Change, type ChangeWith, fillingOf } from './change.ts'
 import { note, refuse, warn } from './check.ts'
 
 /** Somebody who wants a removed application back may not know that its volumes have stayed. */
@@ -56,7 +56,9 @@ export function newerData ({ application, restore, now }: ChangeWith<'restore'>)
     volumes.sourcesOf([shown.name], now).flatMap(sources => newerDataWarnings(sources, backup?.at, isInUse))))
 }
 
-export function mixedBackups ({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
+export function mixedBackups (change: Change): Consequence[] {
+  const { selection } = fillingOf(change) ?? {}
+  if (selection === undefined) return []
   const older = selection.volumes.filter(({ backup }) => backup !== undefined && backup !== selection.backup)
   const names = older.map(({ shown }) => shown.name)
   return warn('warning', listed('these volumes come from earlier backups than the others', names))

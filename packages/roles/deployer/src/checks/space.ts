@@ -9,11 +9,12 @@ import { releaseQuotaRefusals, runRefusals, scopedScaleRefusals } from '../relea
 import { quotaRefusals, withDefaultLimits } from '../releases/scope/quota.ts'
 import { APPLICATIONS_MAX, budgetRefusals, networkShareRefusals } from '../releases/scope/shares.ts'
 import { type DefinedVolume, diskRefusals, newVolumeRefusals, scaleDiskRefusals } from '../releases/space/fit.ts'
-import type { ServiceVersion } from '../state/applications.ts'
+import type { ScaledService } from '../state/history.ts'
 import { volumeName } from '../state/names.ts'
 import { namesIn, setsIn } from '../state/variable-sets.ts'
 import {
-  type Change, type ChangeWith, growingServices, type ProposedRestore, runningCounts, type Service, writesRelease
+  type Change, type ChangeWith, type Filling, fillingOf, growingServices, type ProposedRestore, runningCounts,
+  type Service, writesRelease
 } from './change.ts'
 import { refuse } from './check.ts'
 
@@ -33,22 +34,29 @@ export function quotaOfToken (change: Change): Consequence[] {
   if (scope === undefined) return []
   if (run !== undefined) return refuse(runRefusals(scope, run.record, run.service, snapshot))
   if (restore?.request.replace)
-    return refuse(quotaRefusals(scope, app, [restore.services, withSizesOfSource(restore)], snapshot))
+    return refuse(quotaRefusals(scope, app, [restore.services, withSizesOfSource(restore.services, restore)], snapshot))
   if (origin === 'env') {
     // This order adds no limits, so it is judged by those that the same file would get from `apply`.
     const services = withDefaultLimits(app, after.services, after.services, snapshot)
     return refuse(releaseQuotaRefusals(scope, app, services, after.scale, snapshot))
   }
-  if (writesRelease(change)) return refuse(releaseQuotaRefusals(scope, app, after.services, after.scale, snapshot))
+  if (writesRelease(change)) {
+    const filling = fillingOf(change)
+    const services = filling === undefined ? after.services : withSizesOfSource(after.services, filling)
+    return refuse(releaseQuotaRefusals(scope, app, services, after.scale, snapshot))
+  }
   return changesScale(change) ? refuse(scopedScaleRefusals(scope, app, after.scale, snapshot)) : []
 }
 
 /** A new volume is at least as large as that of the source, whatever the file of the copy says. */
-function withSizesOfSource ({ request, services, selection }: ProposedRestore): ServiceVersion[] {
+function withSizesOfSource (services: readonly ScaledService[], { request, selection }: Filling): ScaledService[] {
   const sizes = new Map(selection.volumes.map(({ shown: { name }, backup }) =>
     [name, partIn(backup, volumeName(request.name, name))?.sizeMiB]))
   return services.map(one => {
-    const volumes = one.spec.volumes.map(mount => ({ ...mount, sizeMiB: sizes.get(mount.name) ?? mount.sizeMiB }))
+    const volumes = one.spec.volumes.map(mount => {
+      const sizeMiB = sizes.get(mount.name) ?? 0
+      return sizeMiB > (mount.sizeMiB ?? 0) ? { ...mount, sizeMiB } : mount
+    })
     return { ...one, spec: { ...one.spec, volumes } }
   })
 }

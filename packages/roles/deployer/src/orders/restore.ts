@@ -167,7 +167,8 @@ async function restoreCopy (app: string, order: Order): Promise<RestorePlan> {
   const services = content.map(one => ({ ...one, spec: { ...one.spec, copy } }))
   // The data has been through the jobs already. A release with `restores` runs none, so this one names itself.
   const head = { app, origin: 'restore', restores: nextNumber(app, inventory), at: now, copyOf } as const
-  const plan = await orderRelease({ ...head, services, schedules: { backups: {}, standbys: {} } }, context)
+  const schedules = { backups: {}, standbys: {} }
+  const plan = await orderRelease({ ...head, services, schedules, filling: { request, selection } }, context)
   if (!context.dryRun) await writeVolumes(selection, order)
   const lacking = volumes.names.filter(name => partIn(selection.backup, volumeName(request.name, name)) === undefined &&
     (ownValue(release.backups ?? {}, name) ?? volumes.sourcesOf([name], now)[0]?.backup) !== undefined)

@@ -38,7 +38,8 @@ async function editVariables (edit: Edit, context: OrderContext, now: number): P
   if (!supportsVariables(context.view)) throw new Error(NO_STORED_VARIABLES)
   const base = baseChange('env', edit.app, context, now)
   const { app, application, before } = base
-  if (application !== undefined && isUnderway(application.app) && !before.awaitsFirstStart)
+  const isRollingOut = application !== undefined && isUnderway(application.app) && application.app.removing !== true
+  if (isRollingOut && !before.awaitsFirstStart)
     throw new Error(`${app} has a rollout underway: wait for its end, which hivemind app show ${app} tells`)
   const result = await applyEdit(edit, base, context)
   const names = [...edit.assigned.keys(), ...edit.removed].sort()

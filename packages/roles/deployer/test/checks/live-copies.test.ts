@@ -3,7 +3,7 @@ import { ROUTE, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { REVISION } from '../../src/kinds.ts'
 import { ADMIN, type Deployer, type Services } from '../deployer.ts'
-import { addBackedUpVolume, patchApp, placeGuests, upgraded } from './orders.ts'
+import { addBackedUpVolume, patchApp, placeGuests, upgraded } from './states.ts'
 
 const REFRESH = { as: 'store', replace: true }
 const DRY = { ...ADMIN, dryRun: true }

@@ -1,121 +1,139 @@
-/** Every order of the deployer as a dry run that concerns the service `web`, and the states that tests put it in. */
-import {
-  ADMIN_ONLY_MARK,
-  BACKUP_RECORD,
-  GUEST_TOPICS,
-  JOBS,
-  type Plan,
-  PROTECTED_VOLUMES,
-  RELEASE_SNAPSHOT_SUPPORT,
-  REPLICAS_FEATURE,
-  ROUTE_ACCESS,
-  RUNTIME_OPTIONS,
-  STORED_VARIABLES,
-  volumeDefinition
-} from '@hivemind/contracts'
-import { APP, type App } from '../../src/kinds.ts'
-import { ADMIN, compiled, Deployer, imageOf, type Services } from '../deployer.ts'
+/** Every order of the deployer as one that concerns the service `web`, with the history that it needs. */
+import type { Plan, ServiceTemplates } from '@hivemind/contracts'
+import { ADMIN, compiled, type Deployer, imageOf, type Services } from '../deployer.ts'
+import { addBackedUpVolume, addSource, closeVolume, JOB, keepDisk, upgraded } from './states.ts'
 
 export type Terms = NonNullable<Parameters<Deployer['order']>[2]>
 
-const CAPABILITIES =
-  [RUNTIME_OPTIONS, PROTECTED_VOLUMES, JOBS, STORED_VARIABLES, ROUTE_ACCESS, RELEASE_SNAPSHOT_SUPPORT.orders]
-export const OWN = { 'hivemind-app': 'shop' }
-
-export function upgraded (): Deployer {
-  const deployer = new Deployer()
-  deployer.role.apply({ capabilities: CAPABILITIES })
-  deployer.upload(imageOf('v1'))
-  return deployer
+/** What an order finds, and how it is given. */
+export interface Scene {
+  /** The fields of `web`, and those that differ in the file to which `apply`, `rollback` and a first start lead. */
+  readonly web?: object
+  readonly next?: object
+  /** The services beside `web` in both files, and those that the next file lacks. */
+  readonly others?: Services
+  readonly dropped?: Services
+  /** Where the stored variables go in `web`. */
+  readonly templates?: ServiceTemplates
+  /** These change the cluster before the first release, and just before the order. */
+  readonly before?: (deployer: Deployer) => unknown
+  readonly disturb?: (deployer: Deployer) => unknown
+  readonly terms?: Terms
+  /** More input, by the verb of an ask. */
+  readonly options?: Readonly<Record<string, object>>
 }
 
-export function patchApp (deployer: Deployer, fields: Partial<App>, name = 'shop'): void {
-  deployer.put(APP.name, name, { ...deployer.app(name), ...fields })
+export const USES_KEY: ServiceTemplates =
+  { environment: [{ entries: { KEY: [{ name: 'KEY', operator: '-' }] } }], secrets: {} }
+
+const presentFile = ({ web, others, dropped }: Scene): Services => ({ web: { ...web }, ...others, ...dropped })
+const nextFile = ({ web, next, others }: Scene): Services =>
+  ({ web: { ...web, content: 'v2', environment: { VERSION: '2' }, ...next }, ...others })
+
+const templatingOf = ({ templates: web }: Scene) =>
+  web === undefined ? {} : { templating: { templates: { web }, stored: [], lackingDotEnv: [] } }
+
+type Preparation = (deployer: Deployer, scene: Scene) => Promise<unknown>
+
+async function deploy (deployer: Deployer, file: Services, scene: Scene): Promise<void> {
+  await deployer.apply(file, templatingOf(scene), ADMIN)
+  deployer.end('succeeded')
 }
 
-export function addBackedUpVolume (deployer: Deployer): void {
-  const counts = { files: 3, bytes: 9, addedBytes: 9, sizeMiB: 2_048 }
-  const parts = [{ type: 'volume', name: 'shop_data', snapshot: 'a'.repeat(64), ...counts }]
-  const at = deployer.nowMs - 1_000
-  deployer.put('vm', 'volume.shop_data', volumeDefinition(), OWN)
-  deployer.put(BACKUP_RECORD.name, 'last', { subject: 'app/shop', at, secret: 'hivemind-backup.a', parts })
+const inTurn = (...steps: readonly Preparation[]): Preparation => async (deployer, scene) => {
+  for (const step of steps) await step(deployer, scene)
 }
+const ordering = (verb: string, input = {}): Preparation => async deployer => await deployer.order(verb, input, ADMIN)
+const withJob = (step: Preparation): Preparation => async (deployer, scene) =>
+  await step(deployer, { ...scene, others: { report: JOB, ...scene.others } })
+const withVariables = (step: Preparation): Preparation => async (deployer, scene) =>
+  await step(deployer, { templates: USES_KEY, ...scene })
+const creating = (fileOf: typeof nextFile): Preparation => async (deployer, scene) =>
+  await deployer.apply(fileOf(scene), { noStart: true, ...templatingOf(scene) }, ADMIN)
 
-export function closeVolume (deployer: Deployer): void {
-  deployer.put('vm', 'volume.shop_data', volumeDefinition(), { ...OWN, ...ADMIN_ONLY_MARK })
-}
-
-export const feed = (topic: string, origin: string, facts: Record<string, unknown>) =>
-  ({ topic, origin, boot: 1, seq: 1, at: 0, facts })
-export const NODE = { drivers: ['container'], features: [REPLICAS_FEATURE] }
-
-/** Put all guests on the node `a`, which reports the same about each. */
-export function placeGuests (deployer: Deployer, report: object = {}, freeMiB = 100_000): void {
-  const placed = { placed: 1, install: 1, installed: true }
-  const fact = { state: 'running', run: 1, install: 1, problem: '', ...report }
-  deployer.role.apply({
-    resources: deployer.role.resources
-      .map(row => row.kind === 'vm' ? { ...row, parent: 'a', definition: { ...row.definition, ...placed } } : row),
-    members: [{ id: 'a', name: 'a', addresses: [], reachable: true }],
-    feeds: [
-      feed(GUEST_TOPICS.hypervisors, 'a', { node: { ...NODE, storages: { local: { freeMiB, floorMiB: 3_800 } } } }),
-      feed(GUEST_TOPICS.guests, 'a', Object.fromEntries(deployer.rows('vm').map(({ id }) => [id.toLowerCase(), fact])))
-    ]
-  })
-}
-
-/** The file that serves, and the one to which `apply`, `rollback`, `promote` and a first start lead. */
-export interface Files { readonly present: Services, readonly next: Services }
-
-type Preparation = (deployer: Deployer, files: Files) => Promise<unknown>
-
-const serve: Preparation = async (deployer, { present }) => await deployer.deploy(present, ADMIN)
-const create: Preparation = async (deployer, { next }) => await deployer.apply(next, { noStart: true }, ADMIN)
-const serveAnd = (verb: string, input = {}): Preparation => async (deployer, files) => {
-  await serve(deployer, files)
-  await deployer.order(verb, input, ADMIN)
-}
-const serveBoth: Preparation = async (deployer, files) => {
-  await deployer.deploy(files.next, ADMIN)
-  await serve(deployer, files)
-}
-const tryCanary: Preparation = async (deployer, files) => {
-  await serve(deployer, files)
-  await deployer.apply(files.next, { canaryPercent: 10 }, ADMIN)
+const serve: Preparation = async (deployer, scene) => await deploy(deployer, presentFile(scene), scene)
+const serveNext: Preparation = async (deployer, scene) => await deploy(deployer, nextFile(scene), scene)
+const tryCanary: Preparation = async (deployer, scene) => {
+  await deployer.apply(nextFile(scene), { canaryPercent: 10, ...templatingOf(scene) }, ADMIN)
   deployer.end('canary')
 }
+/** A release without mounts lies between the two files, so that each of them may have anything at a path. */
+const serveAfterNext: Preparation = async (deployer, scene) => {
+  await serveNext(deployer, scene)
+  if (scene.next !== undefined && 'volumes' in scene.next)
+    await deploy(deployer, presentFile({ ...scene, web: { ...scene.web, volumes: [] } }), scene)
+  await serve(deployer, scene)
+}
+const backUp: Preparation = async deployer => addBackedUpVolume(deployer)
 
+const NEW_VALUE = { variables: [{ name: 'KEY', value: 'new' }] }
+
+/** For each order: what comes before it, the verb of its ask, and its input. */
 const ORDERS = {
   'apply': [serve, 'apply', {}],
-  'apply --no-start': [create, 'apply', { noStart: true }],
-  'rollback': [serveBoth, 'rollback', {}],
+  'apply --no-start': [creating(presentFile), 'apply', { noStart: true }],
+  'rollback': [serveAfterNext, 'rollback', { release: 1 }],
   'restart': [serve, 'restart', {}],
-  'env': [serve, 'env-set', { variables: [{ name: 'KEY', value: 'new' }] }],
+  'env': [withVariables(serve), 'env-set', NEW_VALUE],
+  'env before start': [withVariables(creating(presentFile)), 'env-set', NEW_VALUE],
   'scale up': [serve, 'scale', { replicas: { web: 2 } }],
-  'scale from 0': [serveAnd('scale', { replicas: { web: 0 } }), 'scale', { replicas: { web: 1 } }],
+  'scale from 0': [inTurn(serve, ordering('scale', { replicas: { web: 0 } })), 'scale', { replicas: { web: 1 } }],
   'scale to 0': [serve, 'scale', { replicas: { web: 0 } }],
-  'start': [serveAnd('stop'), 'start', {}],
-  'first start': [create, 'start', {}],
+  'start': [inTurn(serve, ordering('stop')), 'start', {}],
+  'first start': [creating(nextFile), 'start', {}],
+  'early start': [withJob(creating(nextFile)), 'start', { services: ['web'] }],
   'stop': [serve, 'stop', { services: ['web'] }],
-  'promote': [tryCanary, 'promote', {}],
+  'promote': [inTurn(serve, tryCanary), 'promote', {}],
+  'remove': [serve, 'remove', {}],
   'restore': [serve, 'restore', {}],
-  'remove': [serve, 'remove', {}]
+  'undo': [serve, 'restore', { undo: true }],
+  'restore --cancel': [inTurn(serve, backUp, ordering('restore')), 'restore', { cancel: true }],
+  'refresh': [inTurn(serve, addSource), 'restore', { name: 'origin', as: 'shop', replace: true }],
+  'copy': [serve, 'restore', { as: 'staging' }],
+  'verify': [serve, 'restore', { as: 'staging', temporary: true }],
+  'run': [withJob(serve), 'run', { service: 'web', command: ['sh'] }],
+  'run job': [withJob(serve), 'run', { service: 'report' }],
+  'trigger': [withJob(serve), 'trigger', { service: 'report' }],
+  'cp': [inTurn(serve, ordering('stop')), 'copy', { service: 'web', path: '/data', arrivesAs: '.' }],
+  'cancel': [
+    inTurn(withJob(serve), ordering('trigger', { service: 'report' })),
+    'cancel',
+    { service: 'report', run: 1 }
+  ]
 } as const
 
 export type Order = keyof typeof ORDERS
 export const ALL_ORDERS = Object.keys(ORDERS) as Order[]
 
-/** Bring a new cluster to where the order makes sense, let `disturb` change it, and try the order. */
-export async function tryOrder (
-  order: Order, files: Files, disturb: (deployer: Deployer) => unknown, terms: Terms
-): Promise<Plan> {
-  const [prepare, verb, input] = ORDERS[order]
+const WITHOUT_DRY_RUN: readonly string[] = ['run', 'trigger', 'copy', 'cancel']
+
+const linesOf = ({ refusals, consequences = [], notes }: Plan): string[] => [
+  ...refusals.map(text => `refusal: ${text}`),
+  ...consequences.map(({ kind, isReported, text }) => `${kind}${isReported ? ', reported' : ''}: ${text}`),
+  ...notes.map(text => `note: ${text}`)
+]
+
+/** Bring a new cluster to where the order makes sense. @returns a function that gives the order */
+export async function prepareOrder (order: Order, scene: Scene): Promise<() => Promise<string[]>> {
+  const [prepare, verb, fixed] = ORDERS[order]
   const deployer = upgraded()
+  deployer.upload(imageOf('v2'))
   closeVolume(deployer) // While the volume is closed, an admin can give it to any file.
-  // `apply --no-start` must find another file than the one that it brings.
-  await prepare(deployer, order === 'apply --no-start' ? { ...files, next: files.present } : files)
+  await scene.before?.(deployer)
+  await prepare(deployer, scene)
   addBackedUpVolume(deployer)
-  await disturb(deployer)
-  const subject = verb === 'apply' ? { application: compiled(files.next) } : { name: 'shop' }
-  return await deployer.role.ask(`app-${verb}`, { ...subject, ...input }, { ...terms, dryRun: true }) as Plan
+  if (order === 'undo') keepDisk(deployer)
+  await scene.disturb?.(deployer)
+
+  const subject =
+    verb === 'apply' ? { application: compiled(nextFile(scene)), ...templatingOf(scene) } : { name: 'shop' }
+  const input = { ...subject, ...fixed, ...scene.options?.[verb] }
+  const { terms = ADMIN } = scene
+  return async () =>
+    WITHOUT_DRY_RUN.includes(verb)
+      ? await deployer.role.ask(`app-${verb}`, input, terms).then(
+          () => [],
+          (error: Error) => [`refusal: ${error.message}`]
+        )
+      : linesOf((await deployer.role.ask(`app-${verb}`, input, { ...terms, dryRun: true })) as Plan)
 }

@@ -97,6 +97,19 @@ t.test('a token needs both applications, and a quota for the volumes of the sour
   t.equal((await refresh(['shop', 'staging'])).app, 'staging')
 })
 
+t.test('a new copy needs a quota for the volumes of its source too', async t => {
+  const deployer = await copied()
+  const scope = { apps: ['shop', 'store'], hosts: [], grants: ['restores'], memoryMiB: 8_192 }
+  const copy = async (diskMiB: number) =>
+    await deployer.order(
+      'restore',
+      { as: 'store' },
+      { asker: { permission: 'deployer', scope: { ...scope, diskMiB } } }
+    )
+  await t.rejects(copy(30_000), /store needs 41.0 GiB of disk/)
+  t.equal((await copy(100_000)).app, 'store')
+})
+
 t.test('a refresh names the open routes and the egress of the copy', async t => {
   const warnings = async (deployer: Deployer) =>
     (await deployer.order('restore', REFRESH, DRY)).warnings?.filter(text => text.includes('the data of shop'))
