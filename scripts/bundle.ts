@@ -99,8 +99,8 @@ async function bundleRoleProcess (): Promise<void> {
   await build({ entryPoints: [zod], outfile: zod, allowOverwrite: true, minifyWhitespace: true, minifySyntax: true })
 }
 
-/** The SDK and base, which the process has, and the libraries of others. */
-const NOT_IN_ROLES = /^@hivemind\/(role|base)(\/|$)|^(?!@hivemind\/)/
+/** The SDK and base, which the process has, and the libraries of others. `role/kind` would be one more file to load. */
+const NOT_IN_ROLES = /^@hivemind\/(role|base)(\/(?!kind$)|$)|^(?!@hivemind\/)/
 
 interface RolePackage {
   readonly exports: Record<string, { readonly 'hivemind-src': string, readonly default: string }>

@@ -32,7 +32,7 @@ const BY_PACKAGE: Readonly<Record<string, Names>> = {
   api: ['base'],
   // Each role's process loads these, so they must not lead to the command line.
   clouds: ['system'],
-  contracts: ['base'],
+  contracts: ['base', 'role'],
   system: ['base'],
   installer: ['base', 'system'],
   // Simulations run the real log on a simulated disk, and measure encoded messages.

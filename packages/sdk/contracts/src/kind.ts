@@ -1,23 +1,20 @@
-/** A kind of resources: its name, one zod schema for all readers, and the JSON schema for the log. Pure. */
+/** The kinds of shipped roles: one zod schema for all readers, and the JSON schema for the log. Pure. */
+import {
+  type DefinitionOf, defineKind as defineNamedKind, type Fields, type InputOf, type Kind as NamedKind
+} from '@hivemind/role/kind'
 import * as z from 'zod'
 
-type Fields = Readonly<Record<string, z.ZodType>>
+export type { DefinitionOf, InputOf }
+
 interface Row { readonly kind: string, readonly definition: unknown }
 
-export interface Kind<Shape extends Fields = Fields> {
-  readonly name: string
-  /** It fills in defaults and drops unknown fields, which a later release may have added. */
-  readonly schema: z.ZodObject<Shape>
+export interface Kind<Shape extends Fields = Fields> extends NamedKind<Shape> {
   /** Whether the schema in the log has the descriptions of the fields. */
   readonly logsDescriptions?: boolean
 }
-/** A definition as it is read, with its defaults. */
-export type DefinitionOf<Of extends Kind> = z.output<Of['schema']>
-/** A definition as it may be written. */
-export type InputOf<Of extends Kind> = z.input<Of['schema']>
 
-export const defineKind = <Shape extends Fields>(name: string, fields: Shape): Kind<Shape> =>
-  ({ name, schema: z.object(fields) })
+/** That of the SDK. The name has the type of any text, because shipped roles compare it with those of untyped rows. */
+export const defineKind: <Shape extends Fields>(name: string, fields: Shape) => Kind<Shape> = defineNamedKind
 
 /** A field with a text of limited length, empty by default. */
 export const textField = (length: number, about: string, value = ''): z.ZodDefault<z.ZodString> =>
@@ -58,7 +55,7 @@ type LogSchema = Record<string, z.core.util.JSONType>
 
 /**
  * The field `kinds` of a role: what the log checks, and the defaults that it fills in. The log refuses unknown fields.
- * It has no patterns and formats, so only readers check those.
+ * It has no patterns and formats, so only readers check those; the SDK would refuse them in a list of kinds.
  */
 export const logSchemas = (...kinds: readonly Kind[]): Record<string, LogSchema> =>
   Object.fromEntries(kinds.map(kind => [kind.name, logSchema(kind)]))

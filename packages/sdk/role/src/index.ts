@@ -11,7 +11,8 @@ export type { JoinTokenOptions, Membership, NewJoinToken, RoleOnNode } from './c
 export type { ProcessControl, ProcessStatus } from './context/programs.ts'
 export type { Broadcast, InstanceInput } from './context/publishing.ts'
 export type { ClusterBackup, ClusterProblem, ClusterProblems, EventHistory, RoleEvent } from './context/queries.ts'
-export type { NewResource, ResourceChange, Resources } from './context/resources.ts'
+export type { NewResource, ResourceChange } from './context/resources.ts'
+export type { ChangeOf, Resources, ResourcesOf } from './context/typed-resources.ts'
 export type { ProposeAll, WriteOptions, WriteResult } from './context/writes.ts'
 export {
   type Ask, type AskContext, type AskOptions, type CallableAsk, type Caller, defineAsk, incomplete, notFound,
@@ -25,6 +26,8 @@ export {
 export type { Action, ReleaseReason, ResourceVerdict, ResourceWrite, Sleep } from './definition/hooks.ts'
 export type { ProposedChange } from './definition/losses.ts'
 export type { ProgramInput } from './definition/program.ts'
+export { type DefinitionOf, defineKind, type InputOf, type Kind } from './kinds/kind.ts'
+export type { ResourceOf } from './kinds/typed-rows.ts'
 export type { Manifest } from './manifest/manifest.ts'
 export { type NeedsOfRoles, portProblem, type RolePort, type SystemPackages } from './manifest/node-needs.ts'
 export { type AskPermission, type AskRight, permissionOf } from './manifest/permissions.ts'

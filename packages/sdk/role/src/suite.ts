@@ -4,6 +4,7 @@
  */
 import type { Role, Sample } from './definition/definition.ts'
 import { Harness } from './harness.ts'
+import { defaultsOf } from './kinds/defaults.ts'
 import { locatedMessage } from './source-location.ts'
 import type { RoleState } from './state/state.ts'
 
@@ -23,7 +24,8 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'select is pure and its view is JSON': async (role, { config = {}, state }) => {
     const read = role.readConfig(config)
     if ('refusal' in read) return read.refusal.message
-    const whole = deepFreeze(stateOf(state))
+    const resources = (state.resources ?? []).map(defaultsOf(role.manifest.kinds))
+    const whole = deepFreeze(stateOf({ ...state, resources }))
     const [one, other] = [role.select(whole, read.config), role.select(structuredClone(whole), read.config)]
     const text = JSON.stringify(one)
     if (text !== JSON.stringify(other)) return 'equal states give different views'

@@ -4,8 +4,8 @@ import type { Membership } from './membership.ts'
 import type { ProcessControl } from './programs.ts'
 import type { Broadcast, InstanceInput } from './publishing.ts'
 import type { ClusterBackup, ClusterProblems, EventHistory, Refresh, Silence } from './queries.ts'
-import type { Resources } from './resources.ts'
 import type { SecretReader, SecretWriter } from './secrets.ts'
+import type { Resources } from './typed-resources.ts'
 import type { Propose, ProposeAll } from './writes.ts'
 
 /** What a role works with in `reconcile`. */

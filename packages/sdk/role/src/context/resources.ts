@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { canonical, HivemindError, usualKey } from '@hivemind/base'
 import { errorFrom } from '../errors.ts'
+import { isRecord } from '../kinds/unknown-fields.ts'
 import type { ResourceFields, ResourceRow } from '../state/state.ts'
 import type { Propose, WriteOptions } from './writes.ts'
 
@@ -14,7 +15,7 @@ export type ResourceChange = Partial<ResourceFields>
 type Revise = (present: ResourceRow) => ResourceChange | null
 
 /** All writes need the kind in `proposes`, and resolve when the role's view contains them. */
-export interface Resources {
+export interface UntypedResources {
   /**
    * Read a resource. Its kind must be in `watches` or `proposes`.
    *
@@ -62,7 +63,7 @@ const CONFLICTS_MAX = 10
 
 interface Access { readonly propose: Propose, readonly read: ReadResource }
 
-export function makeResources (propose: Propose, read: ReadResource): Resources {
+export function makeResources (propose: Propose, read: ReadResource): UntypedResources {
   const access = { propose, read }
   return {
     find: async (kind, name) => await read({ kind, name }),
@@ -144,6 +145,3 @@ const contains = (found: unknown, wanted: unknown): boolean =>
   isRecord(found) && isRecord(wanted)
     ? Object.entries(wanted).every(([name, value]) => contains(found[name], value))
     : canonical(found) === canonical(wanted)
-
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)

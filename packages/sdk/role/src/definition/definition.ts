@@ -3,6 +3,9 @@ import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import type { z } from 'zod'
 import type { ActionContext, Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
+import { defaultsOf } from '../kinds/defaults.ts'
+import type { Kind } from '../kinds/kind.ts'
+import type { WatchedRow } from '../kinds/typed-rows.ts'
 import {
   describeIssue, type Manifest, type ManifestInput, manifestError, type PublishedTopics, readManifest, topicsOf
 } from '../manifest/manifest.ts'
@@ -21,6 +24,7 @@ import {
   type Action, type AnyAction, manifestAction, type Release, type ReleaseDetails, type ReleaseReason,
   type ResourceVerdict, type ResourceWrite, releaseOf, runAction, type Sleep, sleepOf
 } from './hooks.ts'
+import { checkingKinds, type KindParts, manifestKinds, stateReader, typedKinds } from './kinds.ts'
 import { type Losses, lossesAsk } from './losses.ts'
 import { type Program, type ProgramInput, separatePrograms } from './program.ts'
 import { type Interval, LAST_RUN_KIND, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'
@@ -49,12 +53,12 @@ export interface Sample {
 
 type Collector<Config, View, Item> = (context: Context<Config, View>) => Promise<readonly Item[]> | readonly Item[]
 
-type KindSchema = NonNullable<ManifestInput['kinds']>[number]['schema']
+type PlainParts = Omit<ManifestInput, 'actions' | 'consumes' | 'processes' | 'publishes' | 'feedKiB' | keyof KindParts>
 
 export interface RoleDefinition<
   Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs,
-  Events extends EventsByConsumer = EventsByConsumer
-> extends Omit<ManifestInput, 'actions' | 'consumes' | 'processes' | 'kinds' | 'publishes' | 'feedKiB'> {
+  Events extends EventsByConsumer = EventsByConsumer, Watched extends Kind | string = string
+> extends PlainParts, KindParts<Watched> {
   /** Schema of its configuration. A field without a default must be set when the role is enabled. */
   readonly config: Schema
   /**
@@ -75,12 +79,12 @@ export interface RoleDefinition<
    * @param view - the present view, to compare it with others
    */
   readonly checkResource?: (
-    resource: ResourceRow, view: NoInfer<View>, config: z.output<Schema>, write: ResourceWrite
+    resource: WatchedRow<Watched>, view: NoInfer<View>, config: z.output<Schema>, write: ResourceWrite
   ) => ResourceVerdict
   /** Say what a change would take away, given the present view and settings. It must be pure; viewers can ask it. */
   readonly losses?: Losses<z.output<Schema>, NoInfer<View>>
   /** Select the part of the state that matters. It must be pure, and return JSON. */
-  readonly select: (state: RoleState, config: z.output<Schema>) => View
+  readonly select: (state: RoleState<WatchedRow<Watched>>, config: z.output<Schema>) => View
   /**
    * Make the managed system match the view. It is called with each new view, after a failure, and at every start, so it
    * must be idempotent.
@@ -157,8 +161,6 @@ export interface RoleDefinition<
    * itself runs, with `context.process(name)`.
    */
   readonly processes?: Readonly<Record<string, ProcessInput | ProgramInput<z.output<Schema>>>>
-  /** Kinds of resources that it defines, each with its schema. `hivemind kind define --help` lists the keywords. */
-  readonly kinds?: Readonly<Record<string, KindSchema>>
   /** Debian's packages that it needs, each with a program or path that it installs: `{ nginx: '/usr/sbin/nginx' }`. */
   readonly systemPackages?: SystemPackages
   /** Ports on which it listens. Machines that the cluster creates open them, and are ready when they answer. */
@@ -170,8 +172,8 @@ export interface RoleDefinition<
 /** A role with a large state: instead of `select`, a tracker gets the changes, so that each costs what it touches. */
 export interface TrackingRoleDefinition<
   Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs,
-  Events extends EventsByConsumer = EventsByConsumer
-> extends Omit<RoleDefinition<Schema, View, Actions, Events>, 'select'> {
+  Events extends EventsByConsumer = EventsByConsumer, Watched extends Kind | string = string
+> extends Omit<RoleDefinition<Schema, View, Actions, Events, Watched>, 'select'> {
   readonly track: (config: z.output<Schema>) => StateTracker<View>
   readonly select?: undefined
 }
@@ -214,6 +216,8 @@ export interface Role {
   readonly broadcasts?: readonly string[]
   /** Absent in roles of earlier releases. */
   readonly consumers?: Consumers
+  /** The kinds from `defineKind` that it reads, by name. Absent in roles of earlier releases. */
+  readonly typedKinds?: ReadonlyMap<string, Kind>
   /** Absent for roles that run none. */
   readonly programs?: Readonly<Record<string, Program>>
   /** Absent for roles without commands. */
@@ -237,14 +241,16 @@ const MARK = 'hivemind-role/1'
  */
 export function defineRole<
   Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Record<never, never>,
-  Events extends EventsByConsumer = Record<never, never>
+  Events extends EventsByConsumer = Record<never, never>, const Watched extends Kind | string = string
 > (
-  definition: RoleDefinition<Schema, View, Actions, Events> | TrackingRoleDefinition<Schema, View, Actions, Events>
+  definition:
+    | RoleDefinition<Schema, View, Actions, Events, Watched>
+    | TrackingRoleDefinition<Schema, View, Actions, Events, Watched>
 ): Role & { readonly mark: typeof MARK } {
   checkDefinition(definition)
   const {
     config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
-    commands = {}, samples = [{ state: {} }], actions, processes = {}, kinds = {}, release, releaseMs, every = {},
+    commands = {}, samples = [{ state: {} }], actions, processes = {}, release, releaseMs, every = {},
     schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, problems,
     metrics, ports, sleep, pending, endsChildren, stallMs, losses, consumes, ...rest
   } = { track: undefined, ...definition }
@@ -252,25 +258,28 @@ export function defineRole<
   const { templates, ...programs } = separatePrograms(processes, definition)
   const consumers = (consumes ?? {}) as Consumers
   const manifest = readManifest({
-    ...withLastRuns(rest, schedules), ...topicsOf(publishes), actions: [...actionsByName].map(manifestAction),
-    processes: templates, kinds: Object.entries(kinds).map(([kind, schema]) => ({ kind, schema })),
-    ...manifestConsumers(consumers, rest)
+    ...withLastRuns({ ...rest, ...manifestKinds(rest) }, schedules), ...topicsOf(publishes),
+    actions: [...actionsByName].map(manifestAction), processes: templates, ...manifestConsumers(consumers, rest)
   })
   if ('code' in manifest) throw new HivemindError(manifest)
   type Config = z.output<Schema>
   type Given = Context<Config, NoInfer<View>>
-  const checks = checksOf({ checkConfig, checkResource, initialConfig, losses })
+  const kinds = typedKinds(rest)
+  const readState = stateReader(kinds) as (state: RoleState) => never
+  const checkByKinds = checkingKinds(kinds, checkResource as Role['checkResource'])
+  const checks = checksOf({ checkConfig, checkResource: checkByKinds, initialConfig, losses })
+  const ownAsks = lossesAsk(checks, schema, defaultsOf(manifest.kinds))
   return {
     mark: MARK, manifest, samples, systemPackages, configSchema: schema, problems, metrics, ports, consumers,
-    commands: readCommands(commands, asks as Role['asks']),
-    ...broadcastsOf(broadcasts, receives, { ...asks as Role['asks'], ...lossesAsk(checks, schema) }),
+    typedKinds: kinds, commands: readCommands(commands, asks as Role['asks']),
+    ...broadcastsOf(broadcasts, receives, { ...asks as Role['asks'], ...ownAsks }),
     readConfig (raw) {
       const read = schema.safeParse(raw)
       if (read.success) return { config: read.data }
       return { refusal: errorOf('HIVE_ROLE_CONFIG', `${manifest.name}: ${describeIssue(read.error)}`) }
     },
     ...checks,
-    select: (state, config) => select?.(state, config as Config) ?? null,
+    select: (state, config) => select?.(readState(state), config as Config) ?? null,
     ...track === undefined ? {} : { track: (config: unknown) => track(config as Config) },
     reconcile: async (view, context) => { await reconcile(view as View, context as Given) },
     ready: async context => ready === undefined || await ready(context as Given),

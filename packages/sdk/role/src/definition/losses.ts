@@ -3,6 +3,7 @@
  * it. A loss is a text that completes "this ...", such as "ends 2 sessions of ada".
  */
 import * as z from 'zod'
+import type { WithDefaults } from '../kinds/defaults.ts'
 import { resource } from '../state/resource-schema.ts'
 import type { ResourceRow } from '../state/state.ts'
 import type { Ask, AskContext } from './asks.ts'
@@ -42,11 +43,14 @@ interface Hooks {
 }
 
 /** The query of a role that has the hook, by its name. */
-export function lossesAsk ({ losses, checkResource }: Hooks, settings: z.ZodType): Readonly<Record<string, Ask>> {
+export function lossesAsk (
+  { losses, checkResource }: Hooks, settings: z.ZodType, withDefaults: WithDefaults
+): Readonly<Record<string, Ask>> {
   if (losses === undefined) return {}
+  const stored = resource.transform(row => withDefaults(row))
   const input = z.object({
     changes: z.array(z.discriminatedUnion('type', [
-      z.object({ type: z.literal('resource'), before: resource.nullable(), after: resource.nullable() }),
+      z.object({ type: z.literal('resource'), before: stored.nullable(), after: resource.nullable() }),
       z.object({ type: z.literal('settings'), config: settings }),
       z.object({ type: z.literal('disabled'), nodes: z.array(z.string()), isLast: z.boolean() }),
       z.object({ type: z.literal('stop'), node: z.string(), withAgent: z.boolean() }),

@@ -9,6 +9,7 @@ import {
 } from '../context/queries.ts'
 import { makeResources } from '../context/resources.ts'
 import { makeSecretReader, makeSecretWriter } from '../context/secrets.ts'
+import { withKinds } from '../context/typed-resources.ts'
 import { makePropose, makeProposeAll } from '../context/writes.ts'
 import type { Role } from '../definition/definition.ts'
 import { errorOf } from '../errors.ts'
@@ -40,6 +41,7 @@ export function makeContext (role: Role, host: RunnerHost, call: Call): Context<
   const { self, cluster, config, lease, emit } = host
   const propose = makePropose((fact, cause, reason) => host.propose(fact, fence(), cause, { reason }), signal, cause)
   const request = async (name: string, input: unknown): Promise<unknown> => await host.request(name, input, fence())
+  const resources = makeResources(propose, async query => await request('resource', query) as ResourceRow | null)
   const context: Context<unknown> = {
     self, cluster, config, index, degraded, signal, propose, progress,
     get fence () { return fence() },
@@ -49,7 +51,7 @@ export function makeContext (role: Role, host: RunnerHost, call: Call): Context<
     get view () { return views.view },
     get before () { return views.before },
     get stale () { return views.stale },
-    resources: makeResources(propose, async query => await request('resource', query) as ResourceRow | null),
+    resources: withKinds(resources, role.typedKinds),
     history: makeEventHistory(role.manifest, request),
     addresses: makeAddresses(request),
     problems: async () => await request(PROBLEMS_REQUEST, null) as ClusterProblems,

@@ -14,6 +14,7 @@ import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from 
 import type { Ask } from '../definition/asks.ts'
 import type { ProposedChange } from '../definition/losses.ts'
 import { errorFrom, roleError } from '../errors.ts'
+import type { WithDefaults } from '../kinds/defaults.ts'
 import { type AskTerms, AUDITED_MAX, type Origin } from '../protocol/messages.ts'
 import type { Cluster, LogPosition, ResourceRow, RoleFact, Self } from '../state/state.ts'
 import type { LastRuns } from './last-runs.ts'
@@ -84,6 +85,15 @@ export const hostForAsk = (host: RunnerHost, caller: AskCaller, tried?: Tried): 
   caller.standby === true
     ? standbyHost(host)
     : caller.dryRun === true ? dryRunHost(host, tried) : attributingHost(host, caller)
+
+/** Wrap the host so that a resource which the role asks for has its defaults. */
+export const defaultingHost = (host: RunnerHost, withDefaults: WithDefaults): RunnerHost => ({
+  ...host,
+  async request (name, ...more) {
+    const answer = await host.request(name, ...more)
+    return name === 'resource' && answer !== null ? withDefaults(answer as ResourceRow) : answer
+  }
+})
 
 /** Wrap the host so that every write carries the caller's name and reason. */
 export const attributingHost = (

@@ -10,6 +10,7 @@ import type { Context } from '../context/context.ts'
 import type { Role } from '../definition/definition.ts'
 import type { ReleaseReason, ResourceVerdict, ResourceWrite } from '../definition/hooks.ts'
 import { roleError } from '../errors.ts'
+import { defaultsOf, type WithDefaults } from '../kinds/defaults.ts'
 import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
 import {
   type CheckedProblem, type ProblemReport, readProblems, reportProblems, sdkProblem
@@ -25,7 +26,9 @@ import { ActivityCounter } from './activity.ts'
 import { askError, callerOf, checkAsk } from './ask-checks.ts'
 import { runConsumer } from './consumers.ts'
 import { type Call, makeContext } from './context-factory.ts'
-import { type AskCaller, attributingHost, auditAsk, hostForAsk, type RunnerHost, type RunnerInput } from './host.ts'
+import {
+  type AskCaller, attributingHost, auditAsk, defaultingHost, hostForAsk, type RunnerHost, type RunnerInput
+} from './host.ts'
 import { Alarm, Timetable } from './timetable.ts'
 
 const RETRY_MS = 100
@@ -59,6 +62,7 @@ export class Runner {
   readonly #role: Role
   readonly #host: RunnerHost
   readonly #tracker: StateTracker<unknown>
+  readonly #withDefaults: WithDefaults
   /** The last input; null while the role is not held. */
   #input: RunnerInput | null = null
   /** The last input and view with which it worked, until `release` has cleaned up for good. */
@@ -73,8 +77,8 @@ export class Runner {
   readonly #counts = { newest: 0, reconciled: 0, failed: 0 }
   #reconcilingSince = 0
   readonly #activity = new ActivityCounter()
-  /** Whether `select` has failed on the newest state. */
-  #lacksView = false
+  /** How `select` has failed on the newest state. Success with an older view does not end that failure. */
+  #selectFailure: { readonly error: unknown } | null = null
   #startingUntil = 0
   readonly #timetable: Timetable
   /** The actions and the calls of consumers that have not ended. */
@@ -90,7 +94,8 @@ export class Runner {
 
   constructor (role: Role, host: RunnerHost) {
     this.#role = role
-    this.#host = host
+    this.#withDefaults = defaultsOf(role.manifest.kinds)
+    this.#host = defaultingHost(host, this.#withDefaults)
     this.#timetable = new Timetable(role.timedWork ?? [], host)
     this.#tracker = role.track?.(host.config) ?? new SelectingTracker(state => role.select(state, host.config))
     this.#healthTimer = role.health === null ? null : setInterval(() => void this.#check(), HEALTH_MS).unref()
@@ -108,7 +113,10 @@ export class Runner {
   get #outlastsFences (): boolean { return this.#role.manifest.holders === 'every' }
 
   /** Take changes of the state, on which `update` then works. */
-  apply (changes: StateChanges): void { this.#tracker.apply(changes) }
+  apply (changes: StateChanges): void {
+    const { put, drop } = changes.resources
+    this.#tracker.apply({ ...changes, resources: { put: put.map(this.#withDefaults), drop } })
+  }
 
   /** Work on the present state. The first call grants the role. */
   update (input: RunnerInput): void {
@@ -121,10 +129,11 @@ export class Runner {
     if (isGranted) this.#timetable.start(this.#timedContexts(input, signal), signal)
     try {
       const value = this.#tracker.view({ self: this.#host.self, degraded: input.degraded })
-      if (this.#view === null || this.#view.value !== value || hasNewFence) this.#setView(value)
-      this.#lacksView = false
+      const hasRecovered = this.#selectFailure !== null // Only a `reconcile` tells the agent so.
+      if (this.#view === null || this.#view.value !== value || hasNewFence || hasRecovered) this.#setView(value)
+      this.#selectFailure = null
     } catch (error) {
-      this.#lacksView = true
+      this.#selectFailure = { error }
       return this.#handleFailure(error)
     }
     this.#reconcileIfNeeded()
@@ -150,7 +159,7 @@ export class Runner {
   /** Somebody waits for the answer. Their change may be the repair, so a new view does not wait for the backoff. */
   progress (): ViewProgress {
     const { newest, reconciled, failed } = this.#counts
-    if (this.#lacksView) return { newest: newest + 1, reconciled, keepsFailing: true, isPending: false }
+    if (this.#selectFailure) return { newest: newest + 1, reconciled, keepsFailing: true, isPending: false }
     if (failed < newest && this.#timer !== null) {
       this.#scheduleRetry(null)
       this.#reconcileIfNeeded()
@@ -201,12 +210,14 @@ export class Runner {
    */
   async checkResource (
     resource: ResourceRow,
-    write?: ResourceWrite,
+    given?: ResourceWrite,
     isGuard = false
   ): Promise<ResourceVerdict | false> {
     const { checkResource } = this.#role
     const { self, config } = this.#host
     if (checkResource === undefined) return false
+    const before = given?.before && this.#withDefaults({ kind: resource.kind, definition: given.before }).definition
+    const write = before === undefined ? given : { ...given, before }
     if (isGuard) {
       const newest = this.#view ?? { value: this.#tracker.view({ self, degraded: false }) }
       return checkResource(resource, newest.value, config, write)
@@ -321,6 +332,7 @@ export class Runner {
       this.#before = view
       this.#tries = 0
       this.#host.emit({ type: 'reconciled', index: input.index, ready })
+      if (this.#selectFailure !== null) this.#handleFailure(this.#selectFailure.error)
     } catch (error) {
       this.#counts.failed = newest
       if (!signal.aborted) this.#handleFailure(error)
@@ -399,7 +411,7 @@ export class Runner {
     this.#unansweredChecks++
     const problem = await this.#role.health(this.#context(this.#input, signal)).catch(locatedMessage)
     this.#unansweredChecks = 0
-    if (!signal.aborted) this.#host.emit({ type: 'health', problem })
+    if (!signal.aborted && this.#selectFailure === null) this.#host.emit({ type: 'health', problem })
   }
 
   /** Timed runs share a context while nothing changes, because making one costs more than most of them do. */

@@ -67,10 +67,10 @@ export interface Self { readonly id: string, readonly name: string }
 /** The cluster that the role works for. Its id never changes: label with it what the role creates outside. */
 export interface Cluster { readonly id: string, readonly name: string }
 
-export interface RoleState {
+export interface RoleState<Resource = ResourceRow> {
   readonly self: Self
   readonly members: readonly MemberRow[]
-  readonly resources: readonly ResourceRow[]
+  readonly resources: readonly Resource[]
   /** The latest known facts of each member on the topics that the role watches. */
   readonly feeds: readonly FeedRow[]
   /** Whether there is no quorum. Then members and resources are as they were when it was lost. */
