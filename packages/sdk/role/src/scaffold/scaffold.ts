@@ -1,4 +1,4 @@
-/** The files of a new role: working code, a test, and a README. It keeps a file for each resource of its kind. */
+/** The files of a new role: working code, tests, and a README. It has a kind and a consumer. */
 
 /**
  * @param sdk - path of the packed SDK in the directory of the role
@@ -10,6 +10,7 @@ export function scaffold (name: string, sdk: string): Readonly<Record<string, st
     'tsconfig.json': TSCONFIG,
     '.gitignore': 'node_modules\n',
     'index.ts': indexTs(name),
+    'announcements.ts': announcementsTs(name),
     'problem-types.ts': problemTypesTs(name),
     'index.test.ts': testTs(name),
     'README.md': readme(name)
@@ -35,9 +36,13 @@ const TSCONFIG = `${JSON.stringify({
 const indexTs = (name: string): string => `/** Keeps one file in a directory for each resource of kind "${name}". */
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { defineRole } from '@hivemind/role'
+import { defineKind, defineRole } from '@hivemind/role'
 import * as z from 'zod'
+import { announcements } from './announcements.ts'
 import { problem } from './problem-types.ts'
+
+// The cluster refuses resources that do not fit. A field that you add later needs a default, or is optional.
+export const KIND = defineKind('${name}', { port: z.int().min(1).max(65535).optional() })
 
 export const role = defineRole({
   name: '${name}',
@@ -46,8 +51,9 @@ export const role = defineRole({
   endsChildren: true, // programs that it starts end with it, unless they are detached
   degraded: 'continue', // keep working without a quorum
   stallMs: 120_000, // restart it if reconcile hangs for so long; long work calls context.progress()
-  watches: { resources: ['${name}'] },
-  kinds: { '${name}': { type: 'object', properties: { port: { type: 'integer', minimum: 1, maximum: 65535 } } } },
+  kinds: [KIND],
+  watches: { resources: [KIND] },
+  consumes: { announcements },
   config: z.object({ directory: z.string().default('files') }),
 
   // Select what matters. reconcile is called when the result changes.
@@ -56,28 +62,41 @@ export const role = defineRole({
   // Make the files match. It may be called again at any time, so it must be idempotent.
   async reconcile (wanted, { config, signal, report }) {
     await mkdir(config.directory, { recursive: true })
-    for (const name of await readdir(config.directory)) {
+    for (const name of await readdir(config.directory))
       if (!wanted.some(one => \`\${one.name}.json\` === name)) await rm(join(config.directory, name))
-    }
-    for (const { name, definition } of wanted) {
+    for (const { name, definition } of wanted)
       await writeFile(join(config.directory, \`\${name}.json\`), JSON.stringify(definition), { signal })
-    }
     report(\`\${wanted.length} files\`)
   },
 
   // What is wrong now, for hivemind problems, alerts and the console.
-  problems: ({ view }) => view.filter(({ definition }) => definition['port'] === undefined)
+  problems: ({ view }) => view.filter(({ definition }) => definition.port === undefined)
     .map(({ name }) => problem('no-port', \`${name}/\${name}\`, { name })),
 
-  // Actions for tasks: hivemind task run ${name} count
   actions: {
-    count: {
+    count: { // for tasks: hivemind task run ${name} count
       about: 'counts its files', input: z.object({}),
       needs: 'operator', // or 'admin', if it runs a program or reads a path that the caller names
       run: async (_, { config }) => ({ files: (await readdir(config.directory)).length })
     }
   }
 })
+`
+
+const announcementsTs = (name: string): string => `/** A consumer: it keeps the latest announcement in a file. */
+import { writeFile } from 'node:fs/promises'
+import type { Consumer } from '@hivemind/role'
+import * as z from 'zod'
+
+const events = { '${name}.announced': z.object({ text: z.string() }) }
+
+export const announcements: Consumer<{ directory: string }, typeof events> = {
+  events,
+  // Events come in the order of the log, and may come again after a crash, so this must be idempotent.
+  async apply (batch, { config, signal }) {
+    for (const { payload } of batch) await writeFile(\`\${config.directory}.txt\`, payload.text, { signal })
+  }
+}
 `
 
 const problemTypesTs = (name: string): string => `/** The types of problems that the role reports. */
@@ -95,28 +114,43 @@ export const problem = problemFactory({
 `
 
 const testTs = (name: string): string => `import assert from 'node:assert/strict'
-import { mkdtemp, readdir, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
+import type { InputOf } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
-import { role } from './index.ts'
+import { KIND, role } from './index.ts'
 
-const one = (name: string) =>
-  ({ id: \`R-\${name}\`, kind: '${name}', name, definition: {}, tags: {}, parent: '', keys: [], version: 1 })
+const one = (name: string, definition: InputOf<typeof KIND>) =>
+  ({ id: \`R-\${name}\`, kind: KIND.name, name, definition, tags: {}, parent: '', keys: [], version: 1 })
 
-test('it keeps one file for each resource, and reports a missing port', async () => {
-  const directory = await mkdtemp(join(tmpdir(), '${name}-'))
+async function start (t: TestContext) {
+  const folder = await mkdtemp(join(tmpdir(), '${name}-'))
+  const directory = join(folder, 'files')
   const cluster = harness(role, { config: { directory } })
-  cluster.apply({ resources: [one('a'), one('b')] }).grant()
-  await cluster.settled()
+  t.after(async () => {
+    await cluster.stop()
+    await rm(folder, { recursive: true })
+  })
+  return { cluster: cluster.grant(), directory }
+}
+
+test('it keeps one file for each resource, and reports a missing port', async t => {
+  const { cluster, directory } = await start(t)
+  await cluster.apply({ resources: [one('a', { port: 80 }), one('b', {})] }).settled()
   assert.deepEqual((await readdir(directory)).sort(), ['a.json', 'b.json'])
-  cluster.apply({ resources: [one('b')] })
-  await cluster.settled()
-  assert.deepEqual(await readdir(directory), ['b.json'])
   assert.deepEqual((await cluster.problems()).map(({ cause }) => cause), ['b has no port'])
-  await cluster.stop()
-  await rm(directory, { recursive: true })
+  await cluster.apply({ resources: [one('b', {})] }).settled()
+  assert.deepEqual(await readdir(directory), ['b.json'])
+})
+
+test('it keeps the latest announcement, also when the events come again', async t => {
+  const { cluster, directory } = await start(t)
+  for (const text of ['first', 'second']) cluster.append('${name}.announced', { text })
+  await cluster.deliver()
+  await cluster.restart().deliver()
+  assert.equal(await readFile(\`\${directory}.txt\`, 'utf8'), 'second')
 })
 `
 
@@ -128,7 +162,9 @@ const readme = (name: string): string => `# ${name}
 
 **View.** Names and definitions of the resources.
 
-**Files.** \`*.json\` in the directory. All other files there are deleted.
+**Files.** \`*.json\` in the directory. All other files there are deleted. The latest announcement is beside it, in \`DIRECTORY.txt\`.
+
+**Events.** \`${name}.announced\`, with a \`text\`.
 
 **Problems.** \`no-port\`: a resource names no port.
 
@@ -149,6 +185,7 @@ npm run types
 hivemind role test .
 hivemind role enable .
 hivemind resource create ${name} first -d '{"port":80}'
+hivemind log append --type ${name}.announced '{"text":"hello"}'
 hivemind role show ${name}
 hivemind task run ${name} count
 \`\`\`
