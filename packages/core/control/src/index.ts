@@ -49,6 +49,7 @@ export { KEY } from './registry/shape.ts'
 export { holderText, keysOf, nameKey } from './registry/unique-keys.ts'
 export { consumerAt, declaredConsumers } from './roles/consumers.ts'
 export { adoptedKind } from './roles/kind-adoption.ts'
+export { withDroppedFields } from './roles/kind-versions.ts'
 export { checkRoleKinds, isSameSchema } from './roles/kinds.ts'
 export { mayRunOn, type Placement, runsOn } from './roles/placement.ts'
 export {

@@ -9,6 +9,7 @@ import type { KindSpec } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import { conform, keyFields, shown } from '../registry/schema.ts'
 import type { Control, Kind, Resource, Schema } from '../state.ts'
+import { adviceForAuthor } from './kind-versions.ts'
 import { isSameSchema } from './kinds.ts'
 
 type Tables = Pick<Control, 'kinds' | 'resources' | 'roles'>
@@ -39,8 +40,10 @@ export function adoptedKind (control: Tables, role: string, { kind, schema }: Ki
     const found = conform(wanted, definition)
     if (!('expected' in found)) continue
     const problem = `${found.field} is ${shown(found.found)}, expected ${found.expected}`
+    const advice = before?.role === role ? adviceForAuthor(before.schema, wanted, found) : null
     return errorOf('HIVE_KIND_IN_USE', `role ${role} cannot use ${kind}/${name}: ${problem}`, {
-      hint: `Correct that field, and enable the role again: hivemind resource change ${kind}/${name} -d ${quoted(definition)}`
+      hint: advice ??
+        `Correct that field, and repeat the command: hivemind resource change ${kind}/${name} -d ${quoted(definition)}`
     })
   }
   return isOthers ? before : null

@@ -169,7 +169,9 @@ const roleWritten = written
       description: 'The selector that it keeps. Absent when it was applied to the present members only.'
     }),
     config: settings.optional().meta({ description: 'Its settings with their defaults, when they were written.' }),
-    actions: strings.optional().meta({ description: 'In an update, the actions of the new version. Since 0.1.5.' }),
+    actions: strings.optional().meta({ description: 'The actions of the new version. Since 0.1.5.' }),
+    consumers: z.array(z.object({ name: z.string(), events: strings })).optional()
+      .meta({ description: 'The consumers of the new version. Since 0.1.6.' }),
     companion: z.string().optional().meta({ description: 'A role that it needs, and that was enabled with it.' }),
     adopts: strings.optional()
       .meta({ description: 'Kinds whose schema was defined by an operator, and is now its own.' })

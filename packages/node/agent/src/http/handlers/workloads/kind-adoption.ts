@@ -4,14 +4,38 @@
  *
  * `role enable --dry-run` tells whether the resources fit. If a takeover is interrupted, repeating the command
  * completes it. An aborted update restores the old schema only if the resources that were written since match it.
+ *
+ * A role also takes over the kinds of its own earlier versions, with the fields that it has dropped since.
  */
 import { HivemindError } from '@hivemind/base'
-import { adoptedKind, type EntryBodies, type Kind } from '@hivemind/control'
+import { shippedRoleAt } from '@hivemind/catalogue'
+import {
+  adoptedKind, type Control, type EntryBodies, type Kind, type Role, type RoleSpec, type Schema, withDroppedFields
+} from '@hivemind/control'
 import type { Call } from '../../call/call.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'
 
 type EnableCall = Call<'role-enable'> | Call<'role-update'>
 type RoleEntry = Pick<EntryBodies['role-enabled'], 'role' | 'kinds'>
+
+type Sourced = Pick<RoleSpec, 'kinds'> & Pick<Role, 'source'>
+
+/** Shipped roles have exactly the schemas of their release, by which `upgrade finish` tells that they are current. */
+function keepingFields<Spec extends Sourced> (spec: Spec, presentOf: (kind: string) => Schema | undefined): Spec {
+  if (spec.kinds === undefined || shippedRoleAt(spec.source) !== undefined) return spec
+  return { ...spec, kinds: withDroppedFields(spec.kinds, presentOf) }
+}
+
+/** The entry of a role, with the fields that its kinds have now and its code does not declare. */
+export const withKeptFields = <Body extends Sourced & RoleEntry>({ kinds }: Pick<Control, 'kinds'>, fact: Body): Body =>
+  keepingFields(fact, name => {
+    const kind = kinds.get(name)
+    return kind?.role === fact.role ? kind.schema : undefined
+  })
+
+/** The manifest of a role's code, with the fields that were kept when the role was enabled, to compare the two. */
+export const asEnabled = (found: RoleSpec, { source, kinds = [] }: Role): RoleSpec =>
+  keepingFields({ ...found, source }, name => kinds.find(({ kind }) => kind === name)?.schema as Schema | undefined)
 
 /**
  * The operator's kinds that the role would take over.

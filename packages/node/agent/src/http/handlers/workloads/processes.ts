@@ -14,6 +14,7 @@ import { requirePermission } from '../../auth/authorisation.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
+import { withKeptFields } from './kind-adoption.ts'
 
 /** Status by process id; null when its node reported none. */
 type Statuses = ReadonlyMap<string, ProcessStatus | null>
@@ -165,7 +166,7 @@ async function describeRole (
   const { name: role, ...manifest } = await call.node.describeRole(source, {}, undefined, runsHere)
   const before = call.node.control().roles.get(role)
   return before === undefined
-    ? { role, source, members: [member], from: 0, ...manifest }
+    ? withKeptFields(call.node.control(), { role, source, members: [member], from: 0, ...manifest })
     : enableOn(call, before, member)
 }
 
@@ -174,7 +175,7 @@ function enableOn ({ node }: Pick<AnyCall, 'node'>, role: Role, member: NodeId):
   const { id, revision, changedIndex: _index, changedAt: _at, grantedIndex: _granted, ...rest } = role
   const present = role.members.filter(id => node.control().members.has(id))
   const members = runsOn(node.control(), role, member) ? role.members : [...present, member]
-  return { ...rest, role: id, from: revision, members }
+  return withKeptFields(node.control(), { ...rest, role: id, from: revision, members })
 }
 
 /** A planned process in the form of an existing one. */

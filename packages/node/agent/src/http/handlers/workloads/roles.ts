@@ -4,7 +4,7 @@ import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/ba
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {
   copySource, type EntryBodies, errorFromCode, fenceOf, grantsOf, holdersOf, isSameSchema,
-  missingCapabilities, needsLease, type Placement, type Role, type RoleUpdate, runsOn, workingHolders
+  missingCapabilities, needsLease, type Placement, type Role, type RoleSpec, type RoleUpdate, runsOn, workingHolders
 } from '@hivemind/control'
 import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
@@ -13,7 +13,7 @@ import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
-import { adoptKinds, kindsToAdopt, withoutKinds } from './kind-adoption.ts'
+import { adoptKinds, asEnabled, kindsToAdopt, withKeptFields, withoutKinds } from './kind-adoption.ts'
 import { requireCopies } from './role-code.ts'
 import { hereOf } from './role-nodes.ts'
 
@@ -73,7 +73,7 @@ export const handlers: HandlersOf<'roles'> = {
       throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', message, { hint }))
     }
     const manifest = forAllMembers(call.node.control(), name, where, described)
-    const fact = { role: name, source: copySource(where), from, ...manifest }
+    const fact = withKeptFields(call.node.control(), { role: name, source: copySource(where), from, ...manifest })
     if (dryRun !== true) await requireCopies(call, where)
     const adopted = kindsToAdopt(call, fact)
     const written = dryRun === true
@@ -82,8 +82,7 @@ export const handlers: HandlersOf<'roles'> = {
         await proposeOne(call, draft(call, 'role-update-begun', fact, { reason })))
     await waitForApplied(call, written.index)
     const updated = { name, version: manifest.version, revision: from + 1, config: manifest.config as Settings }
-    const actions = (manifest.actions ?? []).map(action => action.name)
-    return one(call, 'RoleUpdating', { ...written, role: { ...updated, actions } }, 'linearizable')
+    return one(call, 'RoleUpdating', { ...written, role: { ...updated, ...workOf(manifest) } }, 'linearizable')
   },
 
   async 'role-update-decide' (call) {
@@ -104,7 +103,7 @@ export const handlers: HandlersOf<'roles'> = {
     return one(call, 'RoleDescribed', {
       name: found.name, version: found.version, enabled: role.version,
       fits, undeclared: [...undeclared],
-      differs: changedParts(found, role)
+      differs: changedParts(asEnabled(found, role), role)
     })
   },
 
@@ -124,6 +123,12 @@ export const handlers: HandlersOf<'roles'> = {
 /** A role as a deployer sees it. Its settings and output are left out, because they may concern other applications. */
 const withoutDetails = (role: ApiRole): ApiRole => ({ ...role, config: {}, previous: null, update: null, here: null })
 
+/** What a version has code for, so that a command can say first what would lose its code. */
+const workOf = ({ actions = [], consumes = [] }: RoleSpec) => ({
+  actions: actions.map(({ name }) => name),
+  consumers: consumes.map(({ name, events }) => ({ name, events: [...events] }))
+})
+
 type EnableOptions = Pick<Call<'role-enable'>['body'], 'source' | 'config' | 'user'>
 
 /** Load the code of a role, and make the entry that enables it from its manifest. */
@@ -134,7 +139,9 @@ async function describe (
   const { name: role, ...described } = await node.describeRole(source, config, user, runsHere)
   const manifest = forAllMembers(node.control(), role, source, described)
   const from = node.control().roles.get(role)?.revision ?? 0
-  return { role, source: copySource(source), ...placement, ...user === undefined ? {} : { user }, from, ...manifest }
+  return withKeptFields(node.control(), {
+    role, source: copySource(source), ...placement, ...user === undefined ? {} : { user }, from, ...manifest
+  })
 }
 
 async function enable (call: Call<'role-enable'>, fact: EntryBodies['role-enabled']) {
@@ -149,7 +156,7 @@ async function enable (call: Call<'role-enable'>, fact: EntryBodies['role-enable
   return {
     ...written, role: {
       name, version, revision: from + 1, config: config as Settings, ...selector === undefined ? {} : { selector },
-      ...adopted.length === 0 ? {} : { adopts: adopted.map(({ id }) => id) }
+      ...adopted.length === 0 ? {} : { adopts: adopted.map(({ id }) => id) }, ...workOf(fact)
     }
   }
 }
@@ -166,7 +173,7 @@ async function moveRole (call: Call<'role-update'>, placement: Placement) {
     throw new HivemindError(
       errorFromCode('HIVE_ROLE_UPDATING', `role ${name} is being updated to ${update.to.version}`)
     )
-  const entry = draft(call, 'role-enabled', withPlacement(role, placement), { reason })
+  const entry = draft(call, 'role-enabled', withPlacement(call, role, placement), { reason })
   const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
   await waitForApplied(call, written.index)
   const { selector } = placement
@@ -261,12 +268,13 @@ async function choosePlacement (
 }
 
 /** The entry that enables a role as it is, on other members. */
-function withPlacement (role: Role, placement: Placement): EntryBodies['role-enabled'] {
+function withPlacement ({ node }: AnyCall, role: Role, placement: Placement): EntryBodies['role-enabled'] {
   const {
     id, revision, selector: _selector, update: _update, previous: _previous, changedIndex: _index, changedAt: _at,
     grantedIndex: _granted, ...rest
   } = role
-  return { ...rest, role: id, from: revision, ...placement }
+  // An aborted update may have left fields in its kinds.
+  return withKeptFields(node.control(), { ...rest, role: id, from: revision, ...placement })
 }
 
 /** The entry that disables a role on one member. It lists the remaining members, which replaces any selector. */
@@ -278,7 +286,7 @@ async function withoutMember (
   const named = role.members.length > 0 && role.selector === undefined
   const all = named ? role.members : [...control.members.keys()].filter(one => runsOn(control, role, one))
   const members = all.filter(one => one !== id)
-  if (members.length > 0 && members.length < all.length) return withPlacement(role, { members })
+  if (members.length > 0 && members.length < all.length) return withPlacement(call, role, { members })
   const called = role.id
   throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', members.length === 0
     ? `${name} is the only node with role ${called}`
