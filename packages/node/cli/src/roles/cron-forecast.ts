@@ -1,6 +1,6 @@
 /** What a command would do to cron jobs. The lines are for `announce`. */
 import type { Client, CronJob } from '@hivemind/api'
-import { HivemindError, LIMITS } from '@hivemind/base'
+import { LIMITS } from '@hivemind/base'
 import { asEmpty } from './forecast.ts'
 
 const listJobs = async (client: Client): Promise<readonly CronJob[]> =>
@@ -12,20 +12,12 @@ const activeJobs = async (client: Client, role: string): Promise<readonly CronJo
 export const jobsLosingRole = async (client: Client, role: string): Promise<readonly string[]> =>
   (await activeJobs(client, role)).map(({ name }) => `stops the cron job ${name} until ${role} is enabled again`)
 
-/** @param nextActions - tries the update, and so is called only for a role with jobs; an agent of 0.1.4 names none */
-export async function jobsLosingAction (
-  client: Client, role: string, nextActions: () => Promise<readonly string[] | undefined>
-): Promise<readonly string[]> {
-  const jobs = await activeJobs(client, role)
-  if (jobs.length === 0) return []
-  const actions = await nextActions().catch((error: unknown) => {
-    if (error instanceof HivemindError) return undefined // The update itself reports it.
-    throw error
-  })
-  if (actions === undefined) return []
-  return jobs.filter(({ task }) => !actions.includes(task.action)).map(({ name, task }) =>
+/** @param actions - those of the role's next version */
+export const jobsLosingAction = async (
+  client: Client, role: string, actions: readonly string[]
+): Promise<readonly string[]> =>
+  (await activeJobs(client, role)).filter(({ task }) => !actions.includes(task.action)).map(({ name, task }) =>
     `breaks the cron job ${name}, because the new version of ${role} has no action ${task.action}`)
-}
 
 /** Warns of an overlap that the job's schedule would avoid. In a queue, the new run waits for its turn. */
 export async function forecastRun (client: Client, name: string): Promise<readonly string[]> {

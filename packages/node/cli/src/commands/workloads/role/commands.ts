@@ -12,14 +12,15 @@ import {
 } from '@hivemind/command/output'
 import { awaitReady, codeNote, followUpdate, onOption, showAnswer } from '@hivemind/command/roles'
 import { knowsProblems } from '../../../compat.ts'
-import { jobsLosingAction, jobsLosingRole } from '../../../roles/cron-forecast.ts'
+import { jobsLosingRole } from '../../../roles/cron-forecast.ts'
 import { isChosen, mayRunOn, type Node } from '../../../roles/departures.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
 import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption, isSameOrigin } from '../../../roles/source.ts'
+import { type NextVersion, settingsLosingValue, workLosingCode } from '../../../roles/version-forecast.ts'
 import { consumerRows, consumersTable } from '../../../terminal/consumers-text.ts'
 import { DECLARE, describeCode, holderOf, problemCheck, roleChecks, undeclaredText } from './checks.ts'
-import { initialSettings, setOption, settingsOf, writeSettings } from './settings.ts'
+import { initialSettings, setOption, settingsOf, tryQuietly, writeSettings } from './settings.ts'
 import { findingsTable, nodesText, rolesTable, roleText } from './text.ts'
 import { roleTool, type ScaffoldResult, testRole } from './tool.ts'
 import { changeNodes, confirmAgain, isInPlace, nextSource, previousOf, resumeOrAbort } from './update.ts'
@@ -144,14 +145,16 @@ export const roleEnable = defineCommand({
     const body = { source, members, selector, ...user !== undefined && { user }, ...config !== undefined && { config } }
     const losses = (name: string): string[] =>
       enabled.filter(role => role.name === name).flatMap(role => lostByEnabling(role, body))
-    const forecast = async (tried: { readonly name: string } | undefined): Promise<readonly string[]> => {
+    const write = async (isTried: boolean) =>
+      await client.call('role-enable', { body: { ...body, ...dryRunOf(isTried), ...reasonOf(reason) } })
+    const forecast = async (tried: NextVersion | undefined): Promise<readonly string[]> => {
       const role = tried === undefined ? enabled.find(one => isSameOrigin(one.source, source)) : before(tried.name)
+      if (role === undefined) return []
       const change = { config: config ?? {}, isEligible: (node: Node) => isChosen(body, node) }
-      return role === undefined ? [] : await forecastRole(context, role, change)
+      const next = tried ?? await tryQuietly(role, write)
+      return [...await forecastRole(context, role, change), ...await workLosingCode(client, role, next)]
     }
-    const reply = await writeSettings(context, options, name => before(name)?.config, async isTried =>
-      await client.call('role-enable', { body: { ...body, ...dryRunOf(isTried), ...reasonOf(reason) } }),
-    forecast, losses)
+    const reply = await writeSettings(context, options, name => before(name)?.config, write, forecast, losses)
     const { role } = reply.item
     showWritten(context, reply, `enabled ${role.name} ${role.version}, revision ${role.revision}`)
     for (const setting of before(role.name) === undefined ? initialSettings(source, config, role.config) : [])
@@ -278,10 +281,17 @@ export const roleUpdate = defineCommand({
       const write = async (isTried: boolean) => await client.call('role-update', {
         params: { name }, body: { ...next, ...dryRunOf(isTried), ...reasonOf(reason) }
       })
-      const reply = await writeSettings(context, options, () => config && role.config, write, async tried => [
-        ...await forecastRole(context, role, { config: next.config ?? role.config }),
-        ...await jobsLosingAction(client, name, async () => (tried ?? (await write(true)).item.role).actions)
-      ])
+      const replaced = options.config === undefined ? undefined : role.config
+      // A rollback that keeps the code has no other purpose than to change the settings.
+      const asked = config ?? (rollback && next.source.at === role.source.at ? {} : role.config)
+      const reply = await writeSettings(context, options, () => replaced, write, async tried => {
+        const version = tried ?? await tryQuietly(role, write)
+        return [
+          ...settingsLosingValue(role, asked, version),
+          ...await forecastRole(context, role, { config: next.config ?? role.config }),
+          ...await workLosingCode(client, role, version)
+        ]
+      })
       const { version, revision } = reply.item.role
       showWritten(context, reply, `updating ${name} to ${version}, revision ${revision}`)
     }

@@ -1,12 +1,13 @@
 /** `--set KEY=VALUE` and `--unset KEY`: changes single settings of a role. */
 import type { Role } from '@hivemind/api'
-import { canonical, didYouMean, parseJson } from '@hivemind/base'
+import { canonical, didYouMean, HivemindError, parseJson } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type Context, parsedBy, usageError } from '@hivemind/command'
 import { announce, canAsk, confirm, parseJsonObject, parsePairs, splitWords } from '@hivemind/command/input'
 import { isRow } from '@hivemind/command/roles'
 import { skipTrial } from '../../../compat.ts'
 import { amountOf } from '../../../role-commands/options.ts'
+import type { NextVersion as Written } from '../../../roles/version-forecast.ts'
 
 type Settings = Role['config']
 
@@ -139,9 +140,10 @@ const resetText = (role: string, keys: readonly string[]): readonly string[] => 
   ? []
   : [`reset these settings of ${role}, which role update --set and --on would keep: ${keys.join(', ')}`]
 
-/** Agents of 0.1.1 name no settings in their reply. */
-interface Written {
-  readonly name: string
-  readonly config?: Settings | undefined
-  readonly actions?: readonly string[] | undefined
-}
+/** Try a write only to see what it takes away. If it is refused, the write itself reports that. */
+export const tryQuietly = async (
+  { name, version }: Role, write: (dryRun: boolean) => Promise<{ readonly item: { readonly role: Written } }>
+): Promise<Written> => await write(true).then(({ item }) => item.role, (error: unknown) => {
+  if (error instanceof HivemindError) return { name, version }
+  throw error
+})
