@@ -1,9 +1,10 @@
 /** The tarballs of a release, for `npm install`. Runs `npm pack`. */
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { copyPackage, ROOT } from './assemble.ts'
 import { readManifest } from './dependencies.ts'
+import { installedManual } from './manual.ts'
 
 /** Of installed packages. A checkout brings its own Node, so its packages require none: npm would warn about each. */
 const ENGINES = { node: '^24.17 || >=26.3.1' } // Others ignore an HTTP proxy, or put its password into errors.
@@ -15,17 +16,22 @@ function pack (folder: string, release: string): string {
 }
 
 /**
- * Both commands, the agent and the shipped roles, without what only a checkout needs. Installation fetches nothing.
+ * Both commands, the agent, the shipped roles and the manual, to which errors point. Installation fetches nothing.
  * It names no `os`: on Windows npm would only refuse it, while the command says what to use instead.
  *
  * @param assembled - the folder that `assemble` filled
  */
 export function packHivemind (assembled: string, release: string): string {
-  const { name, version, description, license, bin, files } = readManifest(ROOT)
+  const { name, version, description, license, bin } = readManifest(ROOT)
   const folder = join(release, '.hivemind')
   mkdirSync(folder)
   cpSync(assembled, join(folder, 'package'), { recursive: true })
-  for (const name of ['bin', 'README.md', 'LICENSE']) cpSync(join(ROOT, name), join(folder, name), { recursive: true })
+  for (const name of ['bin', 'LICENSE']) cpSync(join(ROOT, name), join(folder, name), { recursive: true })
+  for (const [path, content] of installedManual(ROOT)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true })
+    writeFileSync(join(folder, path), content)
+  }
+  const files = [...readdirSync(folder), 'package/node_modules']
   const manifest = { name, version, description, license, type: 'module', engines: ENGINES, bin, files }
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   const tarball = pack(folder, release)

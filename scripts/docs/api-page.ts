@@ -10,6 +10,18 @@ const INTRODUCTION = `# HTTP API
 Every agent serves this API, and the command line and the web console use it. \`GET /v1/openapi.json\` returns an
 OpenAPI 3.1 document with the parameters, bodies and responses of all [routes](#routes).
 
+## The client for TypeScript
+
+No registry has \`@hivemind/api\`, so install the [tarball of a release](../how-to/install.md) with
+\`npm install ./hivemind-api-VERSION.tgz\`. It has its types, and the [examples](../../examples/README.md) use it.
+
+\`\`\`ts
+import { connect } from '@hivemind/api'
+
+const client = connect({ addr: 'unix:///var/lib/hivemind/agent.sock' })
+await client.log.append({ type: 'deploy.done', payload: { version: 42 } })
+\`\`\`
+
 ## Authentication
 
 On a node, use the Unix socket in the data directory. It needs no token: anyone who opens it is an admin on that node.

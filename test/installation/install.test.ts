@@ -25,6 +25,8 @@ t.test('the tarball installs as one package and runs for another account', async
   const cwd = machine.newFolder('tarball')
   t.match((await machine.install(cwd, [tarball('hivemind')])).stdout, /added 1 package/)
   await machine.tryInstallation(t, cwd)
+  const page = readFileSync(join(cwd, 'node_modules/hivemind/docs/errors.md'), 'utf8')
+  t.match(page, /id="hive_kind_in_use"/, 'it has the page to which errors point')
 })
 
 const oldNode = PROGRAMS.map(folder => join(folder, 'node')).find(node => {
