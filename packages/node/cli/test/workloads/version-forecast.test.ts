@@ -14,7 +14,9 @@ const present = role('pages', {
 
 /** @param next - how the next version differs. @returns the warnings, which must come before the write */
 async function warnings (line: string, next: object, open: readonly string[] = []): Promise<readonly string[]> {
-  const version = { name: 'pages', version: '2.0.0', revision: 2, config, actions: ['fill', 'trim'], consumers: [orders] }
+  const version = {
+    name: 'pages', version: '2.0.0', revision: 2, config, actions: ['fill', 'trim'], consumers: [orders]
+  }
   const written = () => ({ item: { ...PLACE, role: { ...version, ...next } } })
   const all: Answers = {
     ...answers, 'role-show': () => ({ item: present }), 'role-list': () => ({ items: [present] }),
@@ -30,7 +32,8 @@ async function warnings (line: string, next: object, open: readonly string[] = [
 t.test('a setting that the next version lacks is named with its value, also by the dry run', async t => {
   const next = { config: { httpPort: 80, smtp: { host: 'mail' }, peers: config.peers } }
   const lost = ['port=8081', 'smtp.user="ann"'].map(one => `drops the setting ${one}, which pages 2.0.0 will not have`)
-  for (const more of ['', ' --dry-run', ' --set httpPort=80']) t.same(await warnings(`role update pages${more}`, next), lost)
+  for (const more of ['', ' --dry-run', ' --set httpPort=80'])
+    t.same(await warnings(`role update pages${more}`, next), lost)
 })
 
 t.test('new defaults, and what the user changes, are no loss', async t => {

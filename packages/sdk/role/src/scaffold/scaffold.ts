@@ -162,9 +162,9 @@ const readme = (name: string): string => `# ${name}
 
 **View.** Names and definitions of the resources.
 
-**Files.** \`*.json\` in the directory. All other files there are deleted. The latest announcement is beside it, in \`DIRECTORY.txt\`.
+**Files.** \`*.json\` in the directory. All other files there are deleted.
 
-**Events.** \`${name}.announced\`, with a \`text\`.
+**Events.** \`${name}.announced\`, with a \`text\`. The latest one is kept in \`DIRECTORY.txt\`.
 
 **Problems.** \`no-port\`: a resource names no port.
 

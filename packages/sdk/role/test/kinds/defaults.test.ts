@@ -4,6 +4,7 @@ import * as z from 'zod'
 import { harness } from '../../src/harness.ts'
 import { defineAsk, defineRole, type ResourceRow, trackResources } from '../../src/index.ts'
 import { defaultsOf } from '../../src/kinds/defaults.ts'
+import type { RunnerHost } from '../../src/runner/host.ts'
 import { Runner } from '../../src/runner/runner.ts'
 import { conform } from '../../src/suite.ts'
 import { row } from './rows.ts'
@@ -16,7 +17,7 @@ const site = {
     first: { ...weighted, default: {} }, spare: weighted, others: { type: 'array', items: weighted }
   }
 }
-const common = {
+const sitesRole = {
   name: 'sites', version: '2.0.0', holders: 'every', config: z.object({}), kinds: { site },
   watches: { resources: ['site'] }
 } as const
@@ -35,7 +36,7 @@ t.test('defaults fill what is missing at every level, and replace nothing', asyn
 
 t.test('select, find and losses get the defaults, and the stored resource stays as it is', async t => {
   const cluster = harness(defineRole({
-    ...common,
+    ...sitesRole,
     select: ({ resources }) => resources.map(({ definition }) => definition),
     losses: change => change.type === 'resource' ? [JSON.stringify(change.before?.definition)] : [],
     reconcile () {},
@@ -54,7 +55,7 @@ t.test('select, find and losses get the defaults, and the stored resource stays 
 t.test('a tracker gets the defaults', async t => {
   const seen = Promise.withResolvers<unknown>()
   const cluster = harness(defineRole({
-    ...common, track: trackResources, reconcile: ({ all }) => seen.resolve(all.get(old.id)?.definition)
+    ...sitesRole, track: trackResources, reconcile: ({ all }) => seen.resolve(all.get(old.id)?.definition)
   }))
   t.teardown(() => cluster.stop())
   cluster.apply({ resources: [old] }).grant()
@@ -63,16 +64,16 @@ t.test('a tracker gets the defaults', async t => {
 
 t.test('checkResource gets the defaults in the definition that a write replaces', async t => {
   const role = defineRole({
-    ...common, select: () => null, reconcile () {},
+    ...sitesRole, select: () => null, reconcile () {},
     checkResource: (_resource, _view, _config, { before }) => JSON.stringify(before)
   })
-  const runner = new Runner(role, { self: { id: 'a', name: 'a' }, config: {} } as ConstructorParameters<typeof Runner>[1])
+  const runner = new Runner(role, { self: { id: 'a', name: 'a' }, config: {} } as RunnerHost)
   t.equal(await runner.checkResource(old, { before: {} }), JSON.stringify(FILLED))
 })
 
 t.test('the samples of role test get the defaults', async t => {
   const findings = await conform(defineRole({
-    ...common, samples: [{ state: { resources: [old] } }], reconcile () {},
+    ...sitesRole, samples: [{ state: { resources: [old] } }], reconcile () {},
     select: ({ resources }) => resources.map(({ definition }) => z.boolean().parse(definition['verifyTls']))
   }))
   t.strictSame(findings.filter(({ ok }) => !ok), [])

@@ -13,7 +13,7 @@ t.test('each check of a field reaches the log', async t => {
   const closed = { type: 'object', additionalProperties: false }
   const port = { type: 'integer', default: 80 }
   const cases: ReadonlyArray<readonly [z.ZodType, object]> = [
-    [z.string().min(1).max(9).describe('A name.'), { type: 'string', minLength: 1, maxLength: 9, description: 'A name.' }],
+    [z.string().min(1).max(9).describe('Name'), { type: 'string', minLength: 1, maxLength: 9, description: 'Name' }],
     [z.string().meta({ key: 'ip' }), { type: 'string', key: 'ip' }],
     [z.int(), { type: 'integer' }],
     [z.int().positive().lt(10), { type: 'integer', minimum: 1, maximum: 9 }],
@@ -55,7 +55,8 @@ t.test('a check that the log cannot make is refused with its field and its name'
     [z.object({}).catchall(z.int()), 'field uses catchall'],
     [tree, 'child uses more than 8 levels']
   ]
-  for (const [field, message] of cases) t.throws(() => schemaOf(field), { code: 'HIVE_ROLE_MANIFEST', message }, message)
+  for (const [field, message] of cases)
+    t.throws(() => schemaOf(field), { code: 'HIVE_ROLE_MANIFEST', message }, message)
 })
 
 t.test('kinds are a list from defineKind or JSON Schemas by name, and nothing between', async t => {

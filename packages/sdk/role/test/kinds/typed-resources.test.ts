@@ -12,7 +12,7 @@ const SITE = defineKind('site', {
   port: z.int().min(1), verifyTls: z.boolean().default(true), note: z.string().optional()
 })
 const ZONE = defineKind('zone', { domain: z.string() })
-const common = { name: 'sites', version: '2.0.0', holders: 'every', config: z.object({}) } as const
+const sitesRole = { name: 'sites', version: '2.0.0', holders: 'every', config: z.object({}) } as const
 
 /** `oldPort` is a field of another version. */
 const shop = row('site', 'shop', { port: 80, oldPort: '80' })
@@ -21,7 +21,7 @@ async function start (t: Test, resources: readonly ResourceRow[] = [shop]) {
   const given = Promise.withResolvers<Context<unknown, ReadonlyArray<ResourceOf<typeof SITE>>>>()
   const views: string[][] = []
   const cluster = harness(defineRole({
-    ...common, kinds: [SITE], watches: { resources: [SITE] }, proposes: { resources: [SITE] },
+    ...sitesRole, kinds: [SITE], watches: { resources: [SITE] }, proposes: { resources: [SITE] },
     select: ({ resources }) => resources,
     reconcile (sites, context) {
       views.push(sites.map(({ name }) => name))
@@ -37,7 +37,7 @@ async function start (t: Test, resources: readonly ResourceRow[] = [shop]) {
 
 t.test('select gets each watched kind with its type and defaults, and without unknown fields', async t => {
   const role = defineRole({
-    ...common, kinds: [SITE], watches: { resources: [SITE, ZONE, 'server'] }, reconcile () {},
+    ...sitesRole, kinds: [SITE], watches: { resources: [SITE, ZONE, 'server'] }, reconcile () {},
     select: ({ resources }) => resources.map(one => {
       if (one.kind === 'zone') return one.definition.domain.toUpperCase()
       if (one.kind === 'server') return one.definition['anything']
@@ -107,11 +107,12 @@ t.test('an unreadable resource is a failure until it is corrected, and is never 
 
 t.test('a role refuses a resource that it could not read, and checks the others with their type', async t => {
   const { checkResource } = defineRole({
-    ...common, watches: { resources: [SITE] }, select: () => null, reconcile () {},
+    ...sitesRole, watches: { resources: [SITE] }, select: () => null, reconcile () {},
     checkResource: ({ definition }) =>
       definition.port === 22 ? 'that is ssh' : { definition: { ...definition, port: definition.port + 1 } }
   })
-  const verdictOn = (definition: ResourceRow['definition']) => checkResource?.(row('site', 'shop', definition), null, {})
+  const verdictOn = (definition: ResourceRow['definition']) =>
+    checkResource?.(row('site', 'shop', definition), null, {})
   t.match(verdictOn({}), /^port: /)
   t.equal(verdictOn({ port: 22 }), 'that is ssh')
   t.strictSame(verdictOn(shop.definition), { definition: { port: 81, verifyTls: true, oldPort: '80' } })

@@ -21,21 +21,21 @@ type RoleEntry = Pick<EntryBodies['role-enabled'], 'role' | 'kinds'>
 type Sourced = Pick<RoleSpec, 'kinds'> & Pick<Role, 'source'>
 
 /** Shipped roles have exactly the schemas of their release, by which `upgrade finish` tells that they are current. */
-function keepingFields<Spec extends Sourced> (spec: Spec, presentOf: (kind: string) => Schema | undefined): Spec {
+function withFieldsOf<Spec extends Sourced> (spec: Spec, presentOf: (kind: string) => Schema | undefined): Spec {
   if (spec.kinds === undefined || shippedRoleAt(spec.source) !== undefined) return spec
   return { ...spec, kinds: withDroppedFields(spec.kinds, presentOf) }
 }
 
 /** The entry of a role, with the fields that its kinds have now and its code does not declare. */
 export const withKeptFields = <Body extends Sourced & RoleEntry>({ kinds }: Pick<Control, 'kinds'>, fact: Body): Body =>
-  keepingFields(fact, name => {
+  withFieldsOf(fact, name => {
     const kind = kinds.get(name)
     return kind?.role === fact.role ? kind.schema : undefined
   })
 
 /** The manifest of a role's code, with the fields that were kept when the role was enabled, to compare the two. */
 export const asEnabled = (found: RoleSpec, { source, kinds = [] }: Role): RoleSpec =>
-  keepingFields({ ...found, source }, name => kinds.find(({ kind }) => kind === name)?.schema as Schema | undefined)
+  withFieldsOf({ ...found, source }, name => kinds.find(({ kind }) => kind === name)?.schema as Schema | undefined)
 
 /**
  * The operator's kinds that the role would take over.
