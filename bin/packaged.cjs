@@ -7,7 +7,9 @@ var fs = require('fs')
 var path = require('path')
 
 var root = path.join(__dirname, '..')
-var modules = path.join(root, fs.existsSync(path.join(root, 'packages')) ? 'node_modules' : 'package/node_modules')
+// The tarball has a folder `packages` too, for the pages to which its manual links.
+var isCheckout = fs.existsSync(path.join(root, 'tsconfig.json'))
+var modules = path.join(root, isCheckout ? 'node_modules' : 'package/node_modules')
 
 module.exports = function run (command) {
   require(path.join(modules, '@hivemind', 'cli', 'bin', command + '.js'))
