@@ -144,6 +144,27 @@ t.test('no command of an operator leads to loopback, or into the application', a
   )
 })
 
+t.test('an operator takes back its own rules for a path of a closed target, but not those of an admin', async t => {
+  const rules = { to: ['service:x'], https: 'off', allow: ['192.0.2.0/24'] }
+  await hivemind('route add site.test/command --to service:x --https off --allow 192.0.2.0/24')
+  const file = `hivemind: 1\nroutes:\n  site.test/file: ${JSON.stringify(rules)}\n`
+  await hivemind(`apply --yes -f ${write('shield.yaml', file)}`)
+  await hivemind(`route add site.test --to ${LOCAL} --https off`)
+  for (const path of ['own', 'confirmed']) await askAsOperator('route-add', { match: `site.test/${path}`, ...rules })
+  await createAsOperator('route', 'direct', { host: 'site.test', path: '/direct', ...rules })
+  await hivemind('route change site.test/confirmed --allow 192.0.2.0/24')
+
+  const removeResource = async (name: string): Promise<unknown> =>
+    await operator?.call('resource-remove', { params: { name: `route/${name}` } })
+  for (const path of ['command', 'file', 'confirmed']) {
+    await t.rejects(askAsOperator('route-remove', { route: `site.test/${path}` }), /protects a path of site.test/)
+    await t.rejects(removeResource(`site.test_${path}`), /protects a path of site.test/)
+  }
+  await askAsOperator('route-change', { route: 'site.test/own', allow: ['192.0.2.0/25'] })
+  await t.resolves(askAsOperator('route-remove', { route: 'site.test/own' }))
+  await t.resolves(removeResource('direct'))
+})
+
 t.test('a balancer does not connect to what a name or a service hides, until an admin permits it', async t => {
   const end = new Date(Date.now() + 3_600_000).toISOString()
   await createAsOperator('route', 'named', { host: 'named.test', to: [BY_NAME], https: 'off' })

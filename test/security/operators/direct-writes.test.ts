@@ -22,7 +22,7 @@ const CLOSED_FIELDS: Readonly<Record<string, string>> = {
   image: 'sha256 bytes format sizeMiB parameters layers volumes source architecture',
   network: 'isolated sealed reservations',
   pool: 'provider image sshKeys firewall network ports refresh',
-  route: 'overridden adminTargets inheritedTargets',
+  route: 'overridden adminRules adminTargets inheritedTargets',
   user: 'suspended suspendedUntil',
   vm: 'userData command environment entrypoint runAs workdir healthCheck commonProcessor placed moveTo move moved ' +
     'imported restored replaces replaced follows resumes followed problem task stamp made adopted removed replica ' +

@@ -11,6 +11,7 @@ import { type Endpoint, replaceFileSync } from '@hivemind/system'
 import { addressOf, type Config, portOf } from './config.ts'
 import { FILES } from './files.ts'
 import type { Pools } from './routes/instance.ts'
+import { ADMIN_RULES } from './routes/protection.ts'
 import type { Route } from './routes/route.ts'
 import { SERVERS_PREFIX, serverId } from './routes/target.ts'
 import { TARGET_RULE, type TargetRule } from './routes/target-rule.ts'
@@ -86,6 +87,14 @@ export function pendingUpgrade (state: RoleState): TargetRule['behind'] {
 
 /** Whether `adminTargets` may be written. A balancer of release 0.1.2 would leave such a route out. */
 export const supportsAdminTargets = ({ behind }: TargetRule): boolean => behind === null
+
+/** Whether `adminRules` may be written. A balancer of release 0.1.5 would leave such a route out. */
+export const supportsAdminRules = ({ capabilities }: Pick<RoleState, 'capabilities'>): boolean =>
+  capabilities?.includes(ADMIN_RULES) === true
+
+/** Release 0.1.5 does not record who has set the rules of a route. Only a target that an admin has chosen tells. */
+export const isAdminsRoute = ({ adminRules, targets }: Route): boolean =>
+  adminRules === true || targets.some(target => 'host' in target && target.isExempt === true)
 
 /** Whether the log still has the manifest of release 0.1.2 or earlier. Until it is replaced, no address is withheld. */
 export const hasLegacyManifest = ({ behind }: TargetRule): boolean => behind === 'manifest'

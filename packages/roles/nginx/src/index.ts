@@ -38,7 +38,7 @@ import { cleanUp, renameLargeLog } from './nginx/directory.ts'
 import { PROGRAM, WebProxy } from './proxy.ts'
 import { Reservations, reservationTopics } from './replay/reservation.ts'
 import { checkResource } from './resource-check.ts'
-import { routeLosses } from './routes/protection.ts'
+import { ADMIN_RULES, routeLosses } from './routes/protection.ts'
 import { TARGET_RULE } from './routes/target-rule.ts'
 import { BUCKET_KEYS } from './secrets/bucket-keys.ts'
 import { Shadows } from './shadow/shadows.ts'
@@ -65,7 +65,7 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue',
   stallMs: 300_000,
-  performs: [ADMISSION.capability, TARGET_RULE],
+  performs: [ADMISSION.capability, TARGET_RULE, ADMIN_RULES],
   watches: {
     members: true,
     resources: [

@@ -5,20 +5,20 @@ import { supportsAdminTargets } from './compat.ts'
 import type { Config } from './config.ts'
 import type { TargetGuard } from './instances/target-guard.ts'
 import { pathProblem, permissionProblem } from './routes/permissions.ts'
-import { filedUsersProblem } from './routes/protection.ts'
+import { filedUsersProblem, withAdminRules } from './routes/protection.ts'
 import { type Route, readRoute } from './routes/route.ts'
-import { addedServers, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
+import { addedServers, guardedChanges, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
 import { readShadow, targetsOf } from './selection/shadows.ts'
 import type { View } from './view.ts'
 
 /** A client need not know these fields, so they keep their values if a write leaves them out. */
-const KEPT_FIELDS = ['adminTargets', 'inheritedTargets']
+const KEPT_FIELDS = ['adminRules', 'adminTargets', 'inheritedTargets']
 
 /**
  * Only the targets that an admin's write adds become `adminTargets`, because an operator may have written the others.
  */
 export function checkResource (
-  row: ResourceRow, view: Pick<View, 'routes' | 'targetRule'>, config: Config,
+  row: ResourceRow, view: Pick<View, 'routes' | 'targetRule' | 'canMarkRules'>, config: Config,
   { isAdmin, isRemoval, before = {} }: ResourceWrite, guard: Pick<TargetGuard, 'changeProblem' | 'shieldProblem'>
 ): ResourceVerdict {
   if (row.kind !== ROUTE.name && row.kind !== SHADOW.name) return null
@@ -38,7 +38,9 @@ export function checkResource (
   if (refusal !== null) return refusal
   const mayChoose = isAdmin === true && supportsAdminTargets(targetRule) && !('host' in after && isStream(after))
   if (!mayChoose) return writeProblem(after, present, targetRule) ?? { definition }
-  return { definition: withChosenTargets(definition, after, addedServers(after, present).map(({ text }) => text)) }
+  const chosen = withChosenTargets(definition, after, addedServers(after, present).map(({ text }) => text))
+  if (row.kind !== ROUTE.name || !view.canMarkRules) return { definition: chosen }
+  return { definition: withAdminRules({ ...row, definition: chosen }, guardedChanges(after, present)) }
 }
 
 function readShadowTargets (row: ResourceRow): Targets | string {

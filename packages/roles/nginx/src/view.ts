@@ -8,7 +8,7 @@ import {
   ROUTES, readRows, SERVICE_TAG, SOLE_WRITER_TAG
 } from '@hivemind/contracts'
 import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
-import { hasLegacyManifest, legacyBalancerIds, pendingUpgrade, supportsShadows } from './compat.ts'
+import { hasLegacyManifest, legacyBalancerIds, pendingUpgrade, supportsAdminRules, supportsShadows } from './compat.ts'
 import type { Config } from './config.ts'
 import { clustersOf } from './routes/clusters.ts'
 import { admitsByName, inheritGroups, membersOf, targetPool } from './routes/groups.ts'
@@ -99,6 +99,8 @@ export interface View extends Certificates {
   readonly shadows: readonly SelectedShadow[]
   /** Whether the log has a manifest of the role that knows shadows. */
   readonly canShadow: boolean
+  /** Whether that manifest knows the field `adminRules` of routes. */
+  readonly canMarkRules: boolean
   readonly targetRule: TargetRule
   /** Instances of the services of routes that are left out for their address, or will be after the upgrade. */
   readonly refusedOffers: readonly Offer[]
@@ -135,6 +137,7 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
     balancers: balancersOf(state).map(({ id, name, reachable }) => ({ name, reachable, isOld: legacyIds.has(id) })),
     shadows: selectShadows(state, offers, ({ host, port, node }) => instanceAt(host, port, node)),
     canShadow: supportsShadows(state),
+    canMarkRules: supportsAdminRules(state),
     unclaimed: isClaimant(state) ? unclaimed : [],
     targetRule, ...isRelieved(state) && { isRelieved: true },
     isBehindNat: state.members.some(({ id, isBehindNat }) => id === state.self.id && isBehindNat),

@@ -20,8 +20,8 @@ import { instancesOf, parseWeights } from '../routes/groups.ts'
 import { hostsOverlap, routeNameOf, uniqueKeyOf } from '../routes/match.ts'
 import { pathProblem, permissionProblem } from '../routes/permissions.ts'
 import {
-  entryOf, laxerRouteNotes, resetDefinition, returningLine, withAllowOwner, withFiledRules, withInheritedAccess,
-  withKeptRules
+  entryOf, laxerRouteNotes, resetDefinition, returningLine, withAdminRules, withAllowOwner, withFiledRules,
+  withInheritedAccess, withKeptRules
 } from '../routes/protection.ts'
 import { definitionText, type Route, readRoute, settings } from '../routes/route.ts'
 import { addedServers, withChosenTargets } from '../routes/target-rule.ts'
@@ -73,21 +73,26 @@ function fieldsFrom (
 const withoutTurnedOff = (definition: Definition): Definition =>
   Object.fromEntries(Object.entries(definition).filter(([name, value]) => !isDeepStrictEqual(value, TURNED_OFF[name])))
 
-/** The definition of a route with the fields of a command. Targets that an admin names are added to `adminTargets`. */
-function revised (before: Definition, fields: Definition, { caller, view }: RouteContext): Definition {
+/** The definition of a route with the fields of a command. It records the targets and rules that an admin names. */
+function revised (
+  { definition: before, tags }: Pick<ResourceRow, 'definition' | 'tags'>, fields: Definition,
+  { caller, view }: RouteContext
+): Definition {
   const definition = withoutTurnedOff({ ...before, ...fields })
   const route = readRoute({ id: '', name: '', definition })
   if (typeof route === 'string') throw new Error(route)
   const named = [...'to' in fields ? route.to : [], ...'clusters' in fields ? route.clusters ?? [] : []]
   // For TCP, even an admin needs a permit.
   const mayChoose = caller.isAdmin && supportsAdminTargets(view.targetRule) && !isStream(route)
-  return withChosenTargets(definition, route, mayChoose ? named : [])
+  const chosen = withChosenTargets(definition, route, mayChoose ? named : [])
+  const mayMark = caller.isAdmin && view.canMarkRules
+  return mayMark ? withAdminRules({ definition: chosen, tags }, Object.keys(fields)) : chosen
 }
 
 /** The same for a route that exists. @throws if the change needs an admin */
 function changedBy (row: ResourceRow, fields: Definition, { guard }: WebProxy, context: RouteContext): Definition {
   const before = row.definition
-  const definition = revised(before, withKeptRules(fields, before), context)
+  const definition = revised(row, withKeptRules(fields, before), context)
   const [after, present] = [definition, withoutTurnedOff(before)]
     .map(one => readRoute({ ...row, definition: one })).map(one => typeof one === 'string' ? undefined : one)
   if (after === undefined || context.caller.isAdmin) return definition
@@ -185,7 +190,7 @@ function writes (proxy: WebProxy): RouteAsks {
       await context.refresh() // Another node may have set a password a moment ago.
       const { fields, notes } =
         withInheritedAccess({ ...match, to, ...defaults, ...fieldsFrom(rest) }, context.view.routes)
-      const definition = revised({}, fields, context)
+      const definition = revised({ definition: {}, tags: {} }, fields, context)
       await checkRoute({ id: '', name, definition }, proxy, context)
       const row = await context.resources.create(ROUTE.name, name, { definition, keys: [uniqueKeyOf(match)] })
       return { ...describe(row, proxy, context), notes: [...notes, ...natNotes(to, context.view.separatedOffers)] }

@@ -5,7 +5,7 @@
 import { APPLICATION_TAG, matchText } from '@hivemind/contracts'
 import type { Problem, ResourceRow } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
-import { supportsAdminTargets, TargetRuleMigration } from '../compat.ts'
+import { isAdminsRoute, supportsAdminTargets, TargetRuleMigration } from '../compat.ts'
 import { problem } from '../problem-types/index.ts'
 import type { Pools } from '../routes/instance.ts'
 import { isDeployed, shields } from '../routes/protection.ts'
@@ -52,15 +52,15 @@ export class TargetGuard {
   }
 
   /**
-   * Why an operator must not change or remove a route; null if that is allowed. A route that shields a path of an
-   * admin's closed target belongs to that admin too, wherever it leads itself.
+   * Why an operator must not change or remove a route; null if that is allowed. An admin's route that shields a path
+   * of a closed target stays as it is, wherever it leads itself. Operators may take back the rules that they have set.
    *
    * @param row - with the tags that it gets
    * @param after - undefined for a removal
    */
   shieldProblem (row: ResourceRow, after: Route | undefined, view: Pick<View, 'routes' | 'targetRule'>): string | null {
     const before = view.routes.find(({ id }) => id === row.id)
-    if (before === undefined || isDeployed(row)) return null
+    if (before === undefined || isDeployed(row) || !isAdminsRoute(before)) return null
     // With the tag of an application, the deployer would remove the route.
     const stays = after !== undefined && row.tags[APPLICATION_TAG] === undefined
     if (stays && guardedChanges(after, before).length === 0) return null

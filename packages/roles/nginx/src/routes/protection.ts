@@ -6,7 +6,7 @@ import {
   servingRoute, widerListLines, withInherited
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import type { Route } from './route.ts'
+import { type Route, readRoute } from './route.ts'
 
 type Definition = ResourceRow['definition']
 
@@ -59,11 +59,34 @@ export function withAllowOwner (named: Definition, row: ResourceRow): ResourceRo
   return setsList && isDeployed(row) ? { ...row.tags, [ALLOW_OWNER_TAG]: 'route' } : row.tags
 }
 
+/** A capability. The log lists it once the role has a manifest with `adminRules`. */
+export const ADMIN_RULES = 'nginx.admin-rules/1'
+
+/** The fields that decide whom a route keeps from which path. */
+const RULE_FIELDS = ['path', 'auth', 'allow', 'directives']
+
+const answersItself = ({ directives }: Route): boolean => directives.some(([name]) => name === 'return')
+
+/**
+ * The definition after an admin's write. Every restricted path is marked, because a careful admin protects a path
+ * first, and adds the route to the closed target afterwards.
+ *
+ * @param written - the names of the fields that the admin has set
+ */
+export function withAdminRules (row: Pick<ResourceRow, 'tags' | 'definition'>, written: readonly string[]): Definition {
+  const route = readRoute({ id: '', name: '', definition: row.definition })
+  if (typeof route === 'string' || isDeployed(row)) return row.definition
+  if (!RULE_FIELDS.some(name => written.includes(name))) return row.definition
+  const { adminRules: _before, ...others } = row.definition
+  const mayShield = route.path !== '/' && (isRestricted(entryOf(route).access) || answersItself(route))
+  return mayShield ? { ...others, adminRules: true } : others
+}
+
 /** Whether a route keeps clients from a path of a more general one, with access rules of its own or with `return`. */
 export function shields (route: Route, general: Route): boolean {
   const [own, other] = [entryOf(route), entryOf(general)]
   const hasOwnRules = isRestricted(own.access) && !isSameAccess(own.access, other.access)
-  return fallsBackTo(own, other) && (hasOwnRules || route.directives.some(([name]) => name === 'return'))
+  return fallsBackTo(own, other) && (hasOwnRules || answersItself(route))
 }
 
 /** Why a route cannot be without a password; null if it can, or has one. */

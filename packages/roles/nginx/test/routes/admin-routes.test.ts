@@ -57,7 +57,7 @@ t.test('an operator cannot feed the shadow of an admin from another route', asyn
 const rowOf = (name: string, definition: Definition): ResourceRow =>
   ({ id: name, kind: 'route', name, definition, tags: {}, parent: '', keys: [], version: 1 })
 const SITE = { host: 'x.test', path: '/', ...chosen(LOCAL) }
-const SHIELD = { host: 'x.test', path: '/admin', to: ['service:web'], auth: 'nginx.staff' }
+const SHIELD = { host: 'x.test', path: '/admin', to: ['service:web'], auth: 'nginx.staff', adminRules: true }
 
 function isRefused (site: object, shield: object, change: Partial<ResourceRow> | 'removal'): boolean {
   const row = rowOf('shield', { ...SHIELD, ...shield })
@@ -72,12 +72,13 @@ function isRefused (site: object, shield: object, change: Partial<ResourceRow> |
   return typeof verdict === 'string'
 }
 
-t.test('an operator removes a route unless it protects a path of a closed target', async t => {
+t.test('an operator removes a route unless an admin protects a path of a closed target with it', async t => {
   for (const [site, shield, expected] of [
     [{}, {}, true], [{ auth: 'nginx.all' }, {}, true], [{}, { auth: undefined, directives: ['return 403'] }, true],
     [{ host: '*' }, chosen(LOCAL), true], [{ host: '*' }, {}, false], [{ auth: SHIELD.auth }, {}, false],
     [{ auth: SHIELD.auth }, { auth: undefined }, false], [{ path: '/admin/x' }, {}, false], [{ path: '/b' }, {}, false],
-    [chosen('http://127.0.0.1:9001'), {}, false]
+    [chosen('http://127.0.0.1:9001'), {}, false],
+    [{}, { adminRules: undefined }, false], [{}, { adminRules: undefined, ...chosen(LOCAL) }, true]
   ] as const) t.equal(isRefused(site, shield, 'removal'), expected, JSON.stringify([site, shield]))
 })
 
@@ -102,4 +103,25 @@ t.test('the commands leave a protecting route to admins too', async t => {
   t.has(await cluster.ask('route-remove', { route: 'shield' }, { asker: { permission: 'admin' } }), {
     state: 'removed'
   })
+})
+
+const OFFICE = { host: 'x.test', path: '/admin', to: ['service:web'], allow: ['10.0.0.0/8'] }
+
+t.test('a direct write marks the rules of a path only if an admin sets them, after the upgrade', async t => {
+  function markAfter (before: Definition | undefined, change: object, terms = {}): unknown {
+    const { isAdmin, canMarkRules, tags } = { isAdmin: true, canMarkRules: true, tags: {}, ...terms }
+    const row = { ...rowOf('office', JSON.parse(JSON.stringify({ ...OFFICE, ...change }))), tags }
+    const verdict = role.checkResource?.(row, { ...VIEW, canMarkRules }, config.parse({}), { isAdmin, before })
+    return typeof verdict === 'string' ? verdict : verdict?.definition['adminRules']
+  }
+  const marked = { ...OFFICE, adminRules: true }
+  t.equal(markAfter(undefined, {}), true)
+  t.equal(markAfter(undefined, { allow: undefined, directives: ['return 403'] }), true)
+  t.equal(markAfter(OFFICE, { allow: ['10.1.0.0/16'] }), true)
+  t.equal(markAfter(marked, { rate: '5/s' }, { isAdmin: false }), true, 'a client need not know the field')
+  t.equal(markAfter(OFFICE, { cache: '1m' }), undefined, 'the rules are still those of an operator')
+  t.equal(markAfter(marked, { allow: undefined }), undefined)
+  t.equal(markAfter(undefined, { path: '/' }), undefined)
+  for (const terms of [{ isAdmin: false }, { canMarkRules: false }, { tags: { 'hivemind-service': 'web' } }])
+    t.equal(markAfter(undefined, {}, terms), undefined, JSON.stringify(terms))
 })

@@ -108,6 +108,8 @@ export const ROUTE = defineKind('route', {
     .describe('The instances that the groups list are being replaced, so requests wait while there is none.'),
   overridden: z.strictObject({ names: z.array(z.string().max(40)).max(32), values: applicationSettings }).optional()
     .describe('The settings that the file of an application has taken over, and the values that they had before.'),
+  adminRules: z.boolean().optional()
+    .describe('An admin has set the access rules or the `return` of this path, which may protect a closed target.'),
   adminTargets: targetList('Entries of `to` and `clusters` that an admin has chosen, which may lead to any address.'),
   inheritedTargets: targetList('Entries at a closed address that no admin has confirmed. They serve, and are reported.')
 })
