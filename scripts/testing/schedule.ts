@@ -8,7 +8,7 @@ const SIDE_BY_SIDE = 3
 /** For a file that has no recorded duration yet. */
 const ASSUMED_SECONDS = { long: 60, quick: 1 }
 /** What is left of the 35 minutes of CI after its other steps and the installs, with a margin for slower machines. */
-export const GATE_SECONDS = 20.5 * 60
+export const GATE_SECONDS = 20 * 60
 
 const secondsOf = (file: string, durations: Durations): number =>
   durations[file] ?? ASSUMED_SECONDS[isLong(file) ? 'long' : 'quick']
@@ -57,11 +57,13 @@ export function chooseGate ({ files, reached, day, durations }: GateInput, secon
   const lotOf = (file: string): string => createHash('sha256').update(`${day} ${file}`).digest('hex')
   const others = files.filter(file => !isAlwaysInGate(file)).sort((one, other) => lotOf(one) < lotOf(other) ? -1 : 1)
   let leftSeconds = seconds - runSeconds(always, durations)
+  // The first file is taken even if it does not fit, or the longest files would never be in a gate.
+  const first = others.find(file => reached.includes(file)) ?? others[0]
   function take (candidates: readonly string[]): string[] {
     const taken: string[] = []
     for (const file of candidates) {
       const needed = runSeconds([file], durations)
-      if (needed > leftSeconds) continue
+      if (needed > leftSeconds && file !== first) continue
       leftSeconds -= needed
       taken.push(file)
     }

@@ -29,16 +29,26 @@ t.test('the gate takes its fixed files, then those that changes reach, and then 
   const durations = { 'test/security/a': 30, 'test/reached': 30, 'test/other': 30 }
   const input = { files: Object.keys(durations), reached: ['test/reached'], day: '2030-01-01', durations }
   t.strictSame([0, 20, 30].map(seconds => chooseGate(input, seconds)), [
-    { always: ['test/security/a'], changed: [], drawn: [] },
+    { always: ['test/security/a'], changed: ['test/reached'], drawn: [] },
     { always: ['test/security/a'], changed: ['test/reached'], drawn: [] },
     { always: ['test/security/a'], changed: ['test/reached'], drawn: ['test/other'] }
   ])
 })
 
-t.test('the fixed files of the gate leave time for any other file', async t => {
-  const always = files.filter(isAlwaysInGate)
-  const others = files.filter(file => !isAlwaysInGate(file))
-  t.strictSame(others.filter(file => runSeconds([...always, file], durations) > GATE_SECONDS), [])
+t.test('the fixed files of the gate leave time for a scenario that is new', async t => {
+  t.ok(runSeconds([...files.filter(isAlwaysInGate), 'test/new'], durations) <= GATE_SECONDS)
+})
+
+t.test('every other file can be in the gate, however long it is', async t => {
+  const isTaken = (file: string): boolean =>
+    chooseGate({ files: [...files.filter(isAlwaysInGate), file], reached: [], day: '2030-01-01', durations })
+      .drawn.includes(file)
+  t.strictSame(files.filter(file => !isAlwaysInGate(file) && !isTaken(file)), [])
+})
+
+t.test('a gate has at most one file that does not fit', async t => {
+  const durations = { 'test/a': 300, 'test/b': 300 }
+  t.equal(chooseGate({ files: Object.keys(durations), reached: [], day: '2030-01-01', durations }, 10).drawn.length, 1)
 })
 
 t.test('a day always draws the same files, and the next day draws others', async t => {
