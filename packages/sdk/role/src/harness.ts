@@ -19,9 +19,11 @@ import type { Role } from './definition/definition.ts'
 import type { ReleaseReason } from './definition/hooks.ts'
 import { LOSSES_ASK, limitLosses, type ProposedChange } from './definition/losses.ts'
 import { errorFrom, errorOf } from './errors.ts'
+import { traceErrors } from './failures/tracing.ts'
 import {
   AgentDouble, answerMembership, type CauseAndReason, causeAndReason, eventsIn, SecretsDouble, withoutReadiness
 } from './harness/agent-double.ts'
+import { FailureWatch, keepStack } from './harness/failure-watch.ts'
 import { type Delivered, LogDouble } from './harness/log-double.ts'
 import { RegistryDouble } from './harness/registry-double.ts'
 import { SentRows } from './harness/sent-rows.ts'
@@ -65,6 +67,7 @@ export class Harness {
   /** What `context.problems` returns. */
   clusterProblems: ClusterProblems = { problems: [], complete: true }
   readonly #agent = new AgentDouble()
+  readonly #failures = new FailureWatch()
   #state: RoleState
   #sent = new SentRows(true)
   #index = 1
@@ -83,6 +86,7 @@ export class Harness {
   }: HarnessOptions = {}) {
     const read = role.readConfig(config)
     if ('refusal' in read) throw new HivemindError(read.refusal)
+    traceErrors()
     this.#role = role
     this.#config = read.config
     this.#self = self
@@ -246,8 +250,12 @@ export class Harness {
     await this.ask(receiveAsk(topic), structuredClone({ value, from }))
   }
 
-  /** Resolves when `reconcile` has succeeded for the present view, or the role is not held. */
-  async settled (): Promise<void> { await this.#runner.settled() }
+  /**
+   * Resolves when `reconcile` has succeeded for the present view, or the role is not held.
+   *
+   * @throws the error of `reconcile`, when it has failed five times in a row and for a second
+   */
+  async settled (): Promise<void> { await this.#failures.until(this.#runner) }
 
   async stop (): Promise<void> { await this.#runner.stop() }
 
@@ -259,7 +267,11 @@ export class Harness {
       cluster: this.#cluster,
       config: this.#config,
       lease: NO_LEASE,
-      emit: event => { this.said.push(event) },
+      emit: event => {
+        this.said.push(event)
+        keepStack(event)
+      },
+      failed: this.#failures.failed,
       propose: async (fact, fence, cause, { reason } = {}) => {
         await null // As with an agent, nothing is written while the role's code runs.
         return this.#propose({ fence, fact, ...causeAndReason(cause, reason) })

@@ -10,6 +10,7 @@ import { ADDRESS_ATTEMPT_MS, type ErrorDetails } from '@hivemind/base'
 import { receivedTopics } from './definition/asks.ts'
 import type { Role } from './definition/definition.ts'
 import { refusalError } from './errors.ts'
+import { traced, traceErrors } from './failures/tracing.ts'
 import { missingPackages, needsOf, type SystemPackages } from './manifest/node-needs.ts'
 import { followAgentClock } from './protocol/agent-clock.ts'
 import {
@@ -139,10 +140,10 @@ class RoleMain {
       config,
       lease: this.#lease,
       emit: event => this.#send(event),
-      propose: async (...write) => await this.#propose(...write),
+      propose: async (...write) => await traced(this.#propose(...write)),
       publish: (topic, facts) => this.#send({ type: 'publish', topic, facts: { ...facts } }),
       observe: seen => this.#send({ type: 'observe', seen: { ...seen } }),
-      request: async (...request) => await this.#request(...request),
+      request: async (...request) => await traced(this.#request(...request)),
       lastRuns: lastRunsOf(role.manifest, process.cwd())
     })
   }
@@ -207,4 +208,5 @@ class RoleMain {
 
 setDefaultAutoSelectFamilyAttemptTimeout(ADDRESS_ATTEMPT_MS)
 provideSdk()
+traceErrors()
 new RoleMain(new Socket({ fd: 3, readable: true, writable: true }))

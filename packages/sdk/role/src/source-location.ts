@@ -3,8 +3,18 @@ import { fileURLToPath } from 'node:url'
 
 /** Our own files, from which errors about the role's code are thrown. */
 const SDK_DIRECTORY = fileURLToPath(new URL('.', import.meta.url))
+/** The copies of them that a role has installed. */
+const SDK_COPY = /\/node_modules\/@hivemind\/(?:role|base)\//
 /** A frame of a stack, or the first line of a syntax error: `at run (file:///opt/role/index.ts:12:5)`. */
-const FRAME = /(?:^|[\s(])(file:\/\/[^\s()]+?|\/[^\s():]+):(\d+)(?::\d+)?\)?$/
+const FRAME = /(?:^|[\s(])(file:\/\/\S+?|\/[^\s():]+):(\d+)(?::\d+)?\)?$/
+
+export const isSdkFile = (path: string): boolean => path.startsWith(SDK_DIRECTORY) || SDK_COPY.test(path)
+
+export const isAuthorsFile = (path: string): boolean =>
+  path !== '' && !isSdkFile(path) && !path.includes('/node_modules/')
+
+/** The file that a line of a stack names; empty for Node's own code. */
+export const framePath = (line: string): string => pathOf(FRAME.exec(line.trimEnd())?.[1] ?? '')
 
 /** @returns `/opt/role/index.ts:12`; null when the error does not come from a file outside of this package */
 export function sourceLocation (error: unknown): string | null {
@@ -12,8 +22,7 @@ export function sourceLocation (error: unknown): string | null {
   for (const line of (error.stack ?? '').split('\n')) {
     const [, place = '', row = ''] = FRAME.exec(line.trimEnd()) ?? []
     const path = pathOf(place)
-    if (path === '' || path.startsWith(SDK_DIRECTORY) || path.includes('/node_modules/')) continue
-    return `${path}:${row}`
+    if (isAuthorsFile(path)) return `${path}:${row}`
   }
   return null
 }
@@ -23,19 +32,25 @@ function pathOf (place: string): string {
   try { return fileURLToPath(place.replace(/\?.*$/, '')) } catch { return '' }
 }
 
+/** A connection that all addresses of a host refuse fails with an `AggregateError` that has no message of its own. */
+export function messageOf (error: unknown): string {
+  if (!(error instanceof Error)) return String(error)
+  const [first] = error instanceof AggregateError ? error.errors as unknown[] : []
+  return error.message || (first instanceof Error && first.message) || error.name
+}
+
 /** The message of an error, followed by the line that it comes from. */
 export function locatedMessage (error: unknown): string {
-  const message = error instanceof Error ? error.message : String(error)
+  const message = messageOf(error)
   const at = sourceLocation(error)
   return at === null || message.includes(at) ? message : `${message} (${at})`
 }
 
-/**
- * The message of an error, with the line of the role's code if it is a mistake there. A plain `Error` is what the role
- * wants to say.
- */
-export const programmingErrorMessage = (error: unknown): string =>
+/** Whether an error is a mistake in the role's code. A plain `Error` is what the role wants to say. */
+export const isProgrammingError = (error: unknown): boolean =>
   error instanceof TypeError || error instanceof ReferenceError || error instanceof SyntaxError ||
   error instanceof RangeError || !(error instanceof Error)
-    ? locatedMessage(error)
-    : error.message
+
+/** The message of an error, with the line of the role's code if it is a mistake there. */
+export const programmingErrorMessage = (error: unknown): string =>
+  isProgrammingError(error) ? locatedMessage(error) : messageOf(error)

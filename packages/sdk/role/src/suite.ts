@@ -3,6 +3,7 @@
  * samples.
  */
 import type { Role, Sample } from './definition/definition.ts'
+import { errorReport } from './failures/error-report.ts'
 import { Harness } from './harness.ts'
 import { defaultsOf } from './kinds/defaults.ts'
 import { locatedMessage } from './source-location.ts'
@@ -13,12 +14,21 @@ export interface Finding {
   readonly sample: number
   readonly ok: boolean
   readonly reason: string
+  /** The stack and the causes of an error, or the output of a failed test. */
+  readonly details?: string
 }
 
 /** Time for a role to settle or to stop. */
 const TIMEOUT_MS = 5_000
 
 type Check = (role: Role, sample: Sample, timeoutMs: number) => Promise<string | null>
+
+const SUCCEEDS = 'reconcile succeeds'
+const STOPS = 'it stops when its signal is aborted'
+const STOPS_WRITING = 'it writes nothing after its fence is revoked'
+const NEEDS_QUORUM = 'it works without a quorum only if it declares that'
+/** When `reconcile` does not succeed, the other checks would only wait for it again. */
+const NEED_NO_SUCCESS: readonly string[] = [STOPS, STOPS_WRITING, NEEDS_QUORUM]
 
 const CHECKS: Readonly<Record<string, Check>> = {
   'select is pure and its view is JSON': async (role, { config = {}, state }) => {
@@ -32,7 +42,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
     return JSON.stringify(JSON.parse(text ?? 'null')) === (text ?? 'null') ? null : 'the view is no JSON'
   },
 
-  'reconcile succeeds': async (role, sample, timeoutMs) =>
+  [SUCCEEDS]: async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       cluster.apply(sample.state).grant()
       if (!(await finishesWithin(cluster.settled(), timeoutMs)))
@@ -71,14 +81,14 @@ const CHECKS: Readonly<Record<string, Check>> = {
       return await finishesWithin(collecting, timeoutMs) ? null : 'they are not returned in time'
     }),
 
-  'it stops when its signal is aborted': async (role, sample, timeoutMs) =>
+  [STOPS]: async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       cluster.apply(sample.state).grant()
       if (await finishesWithin(cluster.revoke(), timeoutMs)) return null
       return `it still works ${timeoutMs} ms after its signal was aborted`
     }),
 
-  'it writes nothing after its fence is revoked': async (role, sample, timeoutMs) =>
+  [STOPS_WRITING]: async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       cluster.apply(sample.state).grant()
       if (!(await finishesWithin(cluster.revoke(), timeoutMs))) return 'it does not end'
@@ -90,7 +100,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
       return cluster.reconciled === reconciled && cluster.written.length === wrote ? null : 'it goes on working'
     }),
 
-  'it works without a quorum only if it declares that': async (role, sample, timeoutMs) =>
+  [NEEDS_QUORUM]: async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       await cluster.degrade(true)
       cluster.apply(sample.state).grant()
@@ -133,13 +143,25 @@ export async function conform (role: Role, timeoutMs = TIMEOUT_MS): Promise<read
   const findings: Finding[] = []
   for (const [at, sample] of role.samples.entries()) {
     const checks = sample.events === undefined ? CHECKS : { ...CHECKS, ...CONSUMER_CHECKS }
+    let isFailing = false
     for (const [check, run] of Object.entries(checks)) {
-      const reason = await run(role, sample, timeoutMs).catch(locatedMessage)
-      findings.push({ check, sample: at, ok: reason === null, reason: reason ?? '' })
+      if (isFailing && !NEED_NO_SUCCESS.includes(check)) {
+        findings.push({ check, sample: at, ok: false, reason: 'it does not settle' })
+        continue
+      }
+      const finding = await run(role, sample, timeoutMs).then(
+        reason => ({ check, sample: at, ok: reason === null, reason: reason ?? '' }),
+        (error: unknown) => failedCheck(check, at, error)
+      )
+      isFailing ||= check === SUCCEEDS && !finding.ok
+      findings.push(finding)
     }
   }
   return findings
 }
+
+export const failedCheck = (check: string, sample: number, error: unknown): Finding =>
+  ({ check, sample, ok: false, reason: locatedMessage(error), details: errorReport(error) })
 
 /** The last error of `reconcile`, with the line that threw it. */
 function lastFailure ({ said }: Harness): string | undefined {

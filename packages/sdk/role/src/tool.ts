@@ -3,22 +3,18 @@
  *
  * The command line starts it as a process of its own, which keeps a role's code out of the caller.
  */
-import { type SpawnSyncOptions, spawnSync } from 'node:child_process'
-import {
-  closeSync, existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
-} from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type ErrorDetails, EXIT, HivemindError } from '@hivemind/base'
 import { errorOf } from './errors.ts'
+import { runOwnTests } from './failures/own-tests.ts'
 import { undeclaredIn } from './runner/ask-checks.ts'
 import { loadRole, provideSdk } from './runner/module-loader.ts'
 import { scaffold } from './scaffold/scaffold.ts'
 import { packSdk, sdkFileName } from './scaffold/sdk-package.ts'
-import { conform, type Finding } from './suite.ts'
+import { conform, type Finding, failedCheck } from './suite.ts'
 
-/** Time limit of one test file. */
-const TEST_MS = 60_000
 const NAME = /^[a-z][a-z0-9-]{0,30}$/
 
 function writeScaffold (name: string, directory: string): object | ErrorDetails {
@@ -50,7 +46,8 @@ async function testRole (path: string): Promise<object | ErrorDetails> {
   process.chdir(directory)
   try {
     const { name, version, holders, degraded } = role.manifest
-    const findings = [...await conform(role), ...runOwnTests(path)]
+    const unhandled = collectUnhandled()
+    const findings = [...await conform(role), ...unhandled, ...runOwnTests(path)]
     return { name, version, holders, degraded, findings, undeclared: undeclaredIn(role) }
   } finally {
     process.chdir('/')
@@ -58,29 +55,13 @@ async function testRole (path: string): Promise<object | ErrorDetails> {
   }
 }
 
-/** Run the role's own test files with the test runner of Node. */
-function runOwnTests (path: string): readonly Finding[] {
-  if (!statSync(path).isDirectory()) return []
-  return readdirSync(path).filter(name => /\.test\.[jt]s$/.test(name)).map((name): Finding => {
-    const sdk = import.meta.resolve(import.meta.url.endsWith('.ts') ? './provide-sdk.ts' : './provide-sdk.js')
-    const args = [...process.execArgv, '--import', sdk, join(path, name)]
-    const { status, output } = runToEnd(args)
-    return { check: name, sample: 0, ok: status === 0, reason: status === 0 ? '' : output.trim().slice(-2_000) }
+/** Such an error would end the role's process on a node. Here the checks go on, and it becomes a finding. */
+function collectUnhandled (): readonly Finding[] {
+  const findings: Finding[] = []
+  process.on('uncaughtException', error => {
+    if (findings.length === 0) findings.push(failedCheck('it leaves no error unhandled', 0, error))
   })
-}
-
-/**
- * Run Node, and end what it leaves behind. Its output goes to a file, since spawnSync would wait for all processes that
- * have a pipe open.
- */
-function runToEnd (args: readonly string[]): { readonly status: number | null, readonly output: string } {
-  const file = openSync('test-output.log', 'w+')
-  try {
-    const options = { stdio: ['ignore', file, file], detached: true, timeout: TEST_MS, killSignal: 'SIGKILL' }
-    const { status, pid } = spawnSync(process.execPath, args, options as SpawnSyncOptions)
-    try { process.kill(-pid, 'SIGKILL') } catch { /* Nothing is left. */ }
-    return { status, output: readFileSync('test-output.log', 'utf8') }
-  } finally { closeSync(file) }
+  return findings
 }
 
 const [command = '', operand = '', directory = ''] = process.argv.slice(2)

@@ -2,6 +2,7 @@
 import { LIMITS } from '@hivemind/base'
 import * as z from 'zod'
 import type { LoggedEvent } from '../definition/consumers.ts'
+import { REPORT_MAX } from '../failures/error-report.ts'
 
 export const CONSUMER_ERROR_MAX = 1_000
 
@@ -22,7 +23,7 @@ export const consumerOutcome = z.discriminatedUnion('type', [
   z.object({ type: z.literal('applied') }),
   /** The payload of the event at that offset of the batch fails its schema. Nothing was applied. */
   z.object({ type: z.literal('invalid'), offset: z.int().min(0), error }),
-  z.object({ type: z.literal('failed'), error }),
+  z.object({ type: z.literal('failed'), error, stack: z.string().max(REPORT_MAX).optional() }),
   /** The role was revoked, and it is unknown how far the call got. */
   z.object({ type: z.literal('interrupted') })
 ])

@@ -8,6 +8,7 @@ import { readScope, type TokenScope } from '@hivemind/base'
 import * as z from 'zod'
 import { BATCH_MAX } from '../context/writes.ts'
 import { releaseReason } from '../definition/hooks.ts'
+import { REPORT_MAX } from '../failures/error-report.ts'
 import { manifest } from '../manifest/manifest.ts'
 import { nodeNeeds } from '../manifest/node-needs.ts'
 import { PERMISSIONS } from '../manifest/permissions.ts'
@@ -54,6 +55,8 @@ export const ROWS_MAX = 200
 const id = z.string().min(1).max(256)
 const index = z.int().min(0)
 const text = z.string().max(4_096)
+/** An error with its stack and its causes, for the log. */
+const stack = z.string().max(REPORT_MAX).optional()
 const topic = z.string().max(64)
 const member = z.object({
   id, name: id, addresses: z.array(text), reachable: z.boolean(), publishes: z.array(topic),
@@ -200,14 +203,14 @@ export const fromRole = z.discriminatedUnion('type', [
   /** The code cannot be loaded, or the configuration is invalid. */
   z.object({ type: z.literal('unfit'), refusal: error }),
   z.object({ type: z.literal('reconciled'), index, ready: z.boolean() }),
-  z.object({ type: z.literal('failed'), message: text, tries: index, at: text.optional() }),
-  z.object({ type: z.literal('health'), problem: text.nullable() }),
+  z.object({ type: z.literal('failed'), message: text, tries: index, at: text.optional(), stack }),
+  z.object({ type: z.literal('health'), problem: text.nullable(), stack }),
   /** An interval or a schedule has failed, or has succeeded after a failure. `name` is its place in the definition. */
-  z.object({ type: z.literal('ran'), name: z.string().max(64), problem: text.nullable(), at: text.optional() }),
+  z.object({ type: z.literal('ran'), name: z.string().max(64), problem: text.nullable(), at: text.optional(), stack }),
   z.object({ type: z.literal('report'), text }),
   z.object({
     type: z.literal('log'), level: z.enum(['debug', 'info', 'warn', 'error']), message: text,
-    fields: z.record(z.string(), z.unknown())
+    fields: z.record(z.string(), z.unknown()), stack
   }),
   z.object({ type: z.literal('revoked') }),
   z.object({ type: z.literal('consumed'), consumer: id, outcome: consumerOutcome }),

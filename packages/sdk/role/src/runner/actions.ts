@@ -32,7 +32,9 @@ export async function runAction (
     return { outcome: 'done', result, problem: '' }
   } catch (error) {
     const problem = truncateText(programmingErrorMessage(error))
-    return context.signal.aborted ? interrupted(problem) : { outcome: 'failed', result: null, problem }
+    if (context.signal.aborted) return interrupted(problem)
+    context.log('error', `action ${act.action} of task ${act.task} failed`, { error })
+    return { outcome: 'failed', result: null, problem }
   }
 }
 

@@ -4,6 +4,7 @@
  */
 import { inspect } from 'node:util'
 import type { Consumer, ConsumerContext, LoggedEvent } from '../definition/consumers.ts'
+import { errorReport } from '../failures/error-report.ts'
 import { describeIssue } from '../manifest/manifest.ts'
 import { CONSUMER_ERROR_MAX, type ConsumerCall, type ConsumerOutcome, storedPosition } from '../protocol/consumers.ts'
 import { locatedMessage } from '../source-location.ts'
@@ -19,11 +20,13 @@ export async function runConsumer (
     // A function that obeys its signal may return before its work is done.
     return context.signal.aborted ? { type: 'interrupted' } : outcome
   } catch (error) {
-    return context.signal.aborted ? { type: 'interrupted' } : failed(locatedMessage(error))
+    if (context.signal.aborted) return { type: 'interrupted' }
+    return { ...failed(locatedMessage(error)), stack: errorReport(error) }
   }
 }
 
-const failed = (error: string): ConsumerOutcome => ({ type: 'failed', error: error.slice(0, CONSUMER_ERROR_MAX) })
+const failed = (error: string): ConsumerOutcome & { readonly type: 'failed' } =>
+  ({ type: 'failed', error: error.slice(0, CONSUMER_ERROR_MAX) })
 
 async function resume (consumer: Consumer, context: ConsumerContext): Promise<ConsumerOutcome> {
   const found = await consumer.resume?.(context)

@@ -14,6 +14,8 @@ import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from 
 import type { Ask } from '../definition/asks.ts'
 import type { ProposedChange } from '../definition/losses.ts'
 import { errorFrom, roleError } from '../errors.ts'
+import type { Trace } from '../failures/error-report.ts'
+import type { LogEntry } from '../failures/log-entry.ts'
 import type { WithDefaults } from '../kinds/defaults.ts'
 import { type AskTerms, AUDITED_MAX, type Origin } from '../protocol/messages.ts'
 import type { Cluster, LogPosition, ResourceRow, RoleFact, Self } from '../state/state.ts'
@@ -22,20 +24,14 @@ import type { Lease } from './lease.ts'
 
 export type RunnerEvent =
   | { readonly type: 'reconciled', readonly index: number, readonly ready: boolean }
-  /** `at`: the line of the role's code that threw. */
-  | { readonly type: 'failed', readonly message: string, readonly tries: number, readonly at?: string }
-  | { readonly type: 'health', readonly problem: string | null }
+  | Trace & { readonly type: 'failed', readonly message: string, readonly tries: number }
+  | Trace & { readonly type: 'health', readonly problem: string | null }
   /** An interval or a schedule has failed, or has succeeded after a failure. */
-  | { readonly type: 'ran', readonly name: string, readonly problem: string | null, readonly at?: string }
+  | Trace & { readonly type: 'ran', readonly name: string, readonly problem: string | null }
   /** An ask that changes something begins. */
   | Origin & { readonly type: 'asked', readonly ask: string, readonly about: string }
   | { readonly type: 'report', readonly text: string }
-  | {
-      readonly type: 'log'
-      readonly level: 'debug' | 'info' | 'warn' | 'error'
-      readonly message: string
-      readonly fields: Readonly<Record<string, unknown>>
-    }
+  | LogEntry & { readonly type: 'log', readonly level: 'debug' | 'info' | 'warn' | 'error' }
 
 export interface RunnerHost {
   readonly self: Self
@@ -49,6 +45,8 @@ export interface RunnerHost {
   /** Send a request to the agent. @throws {HivemindError} the error that it answers with */
   readonly request: (name: string, input: unknown, fence: number, origin?: Origin) => Promise<unknown>
   readonly emit: (event: RunnerEvent) => void
+  /** Gets the error itself when `select` or `reconcile` has thrown, and how often in a row they have. */
+  readonly failed?: (error: unknown, tries: number) => void
   /** Absent in the test harness, where intervals and schedules run only on request. */
   readonly lastRuns?: LastRuns
   /** Backoff: the first retry comes after this time, each further one after twice as long, up to `retryMsMax`. */

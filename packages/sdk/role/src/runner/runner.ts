@@ -10,6 +10,7 @@ import type { Context } from '../context/context.ts'
 import type { Role } from '../definition/definition.ts'
 import type { ReleaseReason, ResourceVerdict, ResourceWrite } from '../definition/hooks.ts'
 import { roleError } from '../errors.ts'
+import { errorReport, traceOf } from '../failures/error-report.ts'
 import { defaultsOf, type WithDefaults } from '../kinds/defaults.ts'
 import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
 import {
@@ -18,7 +19,7 @@ import {
 import type { ConsumerCall, ConsumerOutcome } from '../protocol/consumers.ts'
 import type { SleepConsent } from '../protocol/messages.ts'
 import type { Activity, ViewProgress } from '../protocol/progress.ts'
-import { locatedMessage, sourceLocation } from '../source-location.ts'
+import { isProgrammingError, locatedMessage, messageOf } from '../source-location.ts'
 import type { ResourceRow, StateChanges } from '../state/state.ts'
 import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-tracker.ts'
 import { type ActionRequest, type ActionResult, interrupted, runAction } from './actions.ts'
@@ -44,6 +45,8 @@ const UNANSWERED_CHECKS_MAX = 4
  */
 const STARTING_MS = 10_000
 const POLL_MS = 5
+/** At most one failed ask is logged in this time, so that callers cannot make the role flood its agent. */
+const ASK_FAILURE_MS = 1_000
 /** No holder has this fence: the first entry of a log creates the cluster. */
 const STANDBY: RunnerInput = { index: 0, fence: 1, degraded: false }
 
@@ -85,10 +88,13 @@ export class Runner {
   readonly #running = new Set<Promise<unknown>>()
   #abortController = new AbortController()
   #tries = 0
+  /** Whether a test has stopped waiting for the retries. */
+  #isGivenUp = false
   #timer: NodeJS.Timeout | null = null
   readonly #healthTimer: NodeJS.Timeout | null
   /** How many health checks have begun since one last returned. */
   #unansweredChecks = 0
+  #askFailedAt = -Infinity
   /** Reconciles the present view again. */
   readonly #alarm = new Alarm(() => this.again())
 
@@ -198,7 +204,7 @@ export class Runner {
     try {
       await release.run(reason, context, { isNodeRemoved })
     } catch (error) {
-      context.log('error', `release (${reason}) failed: ${locatedMessage(error)}`.slice(0, 2_000))
+      context.log('error', `release (${reason}) failed: ${locatedMessage(error)}`.slice(0, 2_000), { error })
     }
   }
 
@@ -251,7 +257,13 @@ export class Runner {
       auditAsk(this.#host, name, ask, input, caller, context)
       const terms = { caller: callerOf(caller), dryRun, announce, isHolder: !standby }
       return await ask.answer(input, Object.assign(context, terms))
-    } catch (error) { throw askError(error) }
+    } catch (error) {
+      if (isProgrammingError(error) && performance.now() - this.#askFailedAt >= ASK_FAILURE_MS) {
+        this.#askFailedAt = performance.now()
+        context.log('error', `ask ${name} failed`, { error })
+      }
+      throw askError(error)
+    }
   }
 
   /**
@@ -291,10 +303,16 @@ export class Runner {
     await this.revoke(reason)
   }
 
-  /** Resolves when the last view is reconciled, or the role is not held. */
-  async settled (): Promise<void> {
+  /**
+   * Resolves when the last view is reconciled, or the role is not held.
+   *
+   * @param giveUp - ends the wait. The retries go on, but no longer keep the process of a failed test alive.
+   */
+  async settled (giveUp?: AbortSignal): Promise<void> {
     while (this.#view !== null && (this.#reconciling !== null || this.#reconciled !== this.#view)) {
       await (this.#reconciling ?? new Promise(resolve => setTimeout(resolve, 1)))
+      this.#isGivenUp = giveUp?.aborted === true
+      if (this.#isGivenUp) return void this.#timer?.unref()
     }
   }
 
@@ -340,10 +358,9 @@ export class Runner {
   }
 
   #handleFailure (error: unknown): void {
-    const message = (error instanceof Error ? error.message : String(error)).slice(0, 1_000)
     this.#tries++
-    const at = sourceLocation(error)
-    this.#host.emit({ type: 'failed', message, tries: this.#tries, ...at === null ? {} : { at } })
+    this.#host.emit({ type: 'failed', message: messageOf(error).slice(0, 1_000), tries: this.#tries, ...traceOf(error) })
+    this.#host.failed?.(error, this.#tries)
     const { retryMs = RETRY_MS, retryMsMax = RETRY_MS_MAX } = this.#host
     this.#scheduleRetry(backoffMs(this.#tries, retryMs, retryMsMax))
   }
@@ -351,6 +368,7 @@ export class Runner {
   #scheduleRetry (ms: number | null): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = ms === null ? null : setTimeout(() => { this.#timer = null; this.#reconcileIfNeeded() }, ms)
+    if (this.#isGivenUp) this.#timer?.unref()
   }
 
   /** Run an entry of `every` or `schedules` now. @throws what it throws */
@@ -409,9 +427,12 @@ export class Runner {
     if (this.#input === null || this.#role.health === null) return
     const { signal } = this.#abortController
     this.#unansweredChecks++
-    const problem = await this.#role.health(this.#context(this.#input, signal)).catch(locatedMessage)
+    const found = await this.#role.health(this.#context(this.#input, signal)).then(
+      problem => ({ problem }),
+      (error: unknown) => ({ problem: locatedMessage(error).slice(0, 2_000), stack: errorReport(error) })
+    )
     this.#unansweredChecks = 0
-    if (!signal.aborted && this.#selectFailure === null) this.#host.emit({ type: 'health', problem })
+    if (!signal.aborted && this.#selectFailure === null) this.#host.emit({ type: 'health', ...found })
   }
 
   /** Timed runs share a context while nothing changes, because making one costs more than most of them do. */

@@ -3,8 +3,9 @@
 import type { Context } from '../context/context.ts'
 import { keyOf, type TimedWork } from '../definition/timed-work.ts'
 import { roleError } from '../errors.ts'
+import { type Trace, traceOf } from '../failures/error-report.ts'
 import { steadyNow } from '../protocol/agent-clock.ts'
-import { sourceLocation } from '../source-location.ts'
+import { messageOf } from '../source-location.ts'
 import type { RunnerEvent, RunnerHost } from './host.ts'
 import { type LastRuns, REPEATED_MS } from './last-runs.ts'
 
@@ -165,7 +166,7 @@ class Timer {
       this.#report(null)
       return true
     } catch (error) {
-      this.#report((error instanceof Error ? error.message : String(error)).slice(0, 1_000), sourceLocation(error))
+      this.#report(messageOf(error).slice(0, 1_000), traceOf(error))
       return this.#options.signal.aborted
     }
   }
@@ -174,10 +175,10 @@ class Timer {
    * Report each failure, and the first success after one. The very first success is reported too, since an earlier
    * process may have failed.
    */
-  #report (problem: string | null, at: string | null = null): void {
+  #report (problem: string | null, trace: Trace = {}): void {
     if (this.#options.signal.aborted || (problem === null && this.#problem === null)) return
     this.#problem = problem
-    this.#options.emit({ type: 'ran', name: this.#work.name, problem, ...at === null ? {} : { at } })
+    this.#options.emit({ type: 'ran', name: this.#work.name, problem, ...trace })
   }
 
   async #pause (ms: number): Promise<void> {

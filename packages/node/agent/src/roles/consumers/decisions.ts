@@ -72,7 +72,7 @@ export const batchLimit = (narrowing: Narrowing | null, scanned: number): number
   narrowing !== null && scanned < narrowing.through ? narrowing.limit : BATCH.eventsMax
 
 export type BatchFailure =
-  | { readonly type: 'failed' | 'crashed', readonly error: string }
+  | { readonly type: 'failed' | 'crashed', readonly error: string, readonly stack?: string | undefined }
   | { readonly type: 'invalid', readonly offset: number, readonly error: string }
 
 export interface Setback {

@@ -37,7 +37,7 @@ export interface DeliveryOptions {
   /** The last entry that can be read. */
   readonly end: () => Index
   readonly nowMs: () => number
-  readonly warn: (message: string) => void
+  readonly warn: (message: string, stack?: string) => void
 }
 
 const NO_OBSTACLE = { entry: null, error: '', skipTo: null } as const
@@ -56,6 +56,8 @@ export class Delivery {
   #ahead: Promise<EventBatch | null> | null = null
   #narrowing: Narrowing | null = null
   #obstacle: Obstacle | null = null
+  /** The session in which a stack was logged last. */
+  #tracedIn: number | null = null
   #failures = 0
   #retryAtMs = 0
   #isWorking = false
@@ -203,7 +205,7 @@ export class Delivery {
   }
 
   #failResume (outcome: CallOutcome): void {
-    this.#holdUp('error' in outcome ? { ...NO_OBSTACLE, state: 'failing', error: `resume: ${outcome.error}` } : null)
+    this.#holdUp('error' in outcome ? { ...NO_OBSTACLE, state: 'failing', error: `resume: ${outcome.error}` } : null, outcome)
     this.#backOff()
   }
 
@@ -211,7 +213,7 @@ export class Delivery {
   #failBatch (events: readonly LoggedEvent[], outcome: CallOutcome): void {
     const setback = 'error' in outcome ? setbackOf(events.map(({ index }) => index), outcome) : null
     this.#narrowing = setback?.narrowing ?? this.#narrowing
-    this.#holdUp(setback?.obstacle ?? null)
+    this.#holdUp(setback?.obstacle ?? null, outcome)
     if (setback === null || events.length === 1) this.#backOff()
   }
 
@@ -224,11 +226,15 @@ export class Delivery {
   }
 
   /** The next step asks for the position again, since a call that has failed may still have had its effect. */
-  #holdUp (obstacle: Obstacle | null): void {
+  #holdUp (obstacle: Obstacle | null, outcome?: CallOutcome): void {
     this.#after = null
     this.#ahead = null
     if (obstacle === null) return
-    if (obstacle.state !== this.#obstacle?.state) this.#options.warn(`${obstacle.state}: ${obstacle.error}`)
+    const stack = outcome !== undefined && 'stack' in outcome ? outcome.stack : undefined
+    // A new process may have other code, so its first error is logged too.
+    const isNew = obstacle.state !== this.#obstacle?.state || (stack !== undefined && this.#session !== this.#tracedIn)
+    if (isNew) this.#options.warn(`${obstacle.state}: ${obstacle.error}`, stack)
+    if (stack !== undefined) this.#tracedIn = this.#session
     this.#obstacle = obstacle
   }
 

@@ -129,7 +129,7 @@ export class RoleConsumers {
       events, nowMs: this.#host.nowMs, end: () => appliedIndex.value,
       record: () => consumerAt(control(), role, name, self.id),
       checkpoints: role.holders === 0 ? localCheckpoints(file, events) : loggedCheckpoints(this.#node, fence),
-      warn: message => log.warn({ role: role.id }, `consumer ${name}: ${message}`),
+      warn: (message, stack) => log.warn({ role: role.id, ...stack && { stack } }, `consumer ${name}: ${message}`),
       role: {
         ...this.#host,
         resume: async () => await this.#call({ type: 'resume', ...about() }, null),

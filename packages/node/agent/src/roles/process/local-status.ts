@@ -93,6 +93,8 @@ export class RoleProgress {
   reconciledIndex = 0
   /** What went wrong in `reconcile` or the health check; empty when they work. */
   #problem = ''
+  /** The line at which `reconcile` has failed last. */
+  #failedAt: string | undefined
   /** The last error of each interval and schedule, by a name such as `schedules.noon`. */
   readonly #failedRuns = new Map<string, string>()
 
@@ -110,13 +112,26 @@ export class RoleProgress {
         this.ready = message.ready
         this.#problem = ''
         return null
-      case 'failed':
-        this.#problem = locatedProblem(message.message, message.at)
-        return message.tries === 1 ? `reconcile failed and is retried: ${this.#problem}` : null
+      case 'failed': return this.#takeFailure(message)
       case 'ran': return this.#takeRun(message)
-      case 'health': this.#problem = message.problem ?? ''; return null
+      case 'health': return this.#takeHealth(message)
       case 'report': this.report = message.text; return null
     }
+  }
+
+  /** A retry is logged only if it fails at another line. */
+  #takeFailure ({ message, at, tries }: ProgressReport & { type: 'failed' }): string | null {
+    const isKnown = tries > 1 && at === this.#failedAt
+    this.#failedAt = at
+    this.#problem = locatedProblem(message, at)
+    return isKnown ? null : `reconcile failed and is retried: ${this.#problem}`
+  }
+
+  /** Only an error that the health check throws is logged. */
+  #takeHealth ({ problem, stack }: ProgressReport & { type: 'health' }): string | null {
+    const isKnown = problem === this.#problem
+    this.#problem = problem ?? ''
+    return isKnown || stack === undefined ? null : `health failed: ${problem}`
   }
 
   #takeRun ({ name, problem: found, at }: ProgressReport & { type: 'ran' }): string | null {

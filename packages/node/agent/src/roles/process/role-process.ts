@@ -338,8 +338,9 @@ export class Output {
 }
 
 export function logMessage (
-  log: Pick<Logger, 'info' | 'warn'>, role: string, { level, message, fields }: FromRole & { readonly type: 'log' }
+  log: Pick<Logger, 'info' | 'warn'>, role: string,
+  { level, message, fields, stack }: FromRole & { readonly type: 'log' }
 ): void {
   const write = level === 'warn' || level === 'error' ? log.warn : log.info
-  write.call(log, { ...fields, role }, message)
+  write.call(log, { ...fields, role, ...stack && { stack }, ...level === 'error' && { isError: true } }, message)
 }

@@ -12,6 +12,7 @@ import type { Logger } from '../../os/logging.ts'
 /** The file before it is kept too. Both fit into one answer to another node. */
 const FILE_BYTES_MAX = 256 * 1024
 const TEXT_MAX = 4_000
+const STACK_MAX = 8_000
 /** The fields that the agent's log hides as well. */
 const SECRET_FIELDS: ReadonlySet<string> = new Set(['token', 'secret', 'authorization'])
 
@@ -54,15 +55,23 @@ export class MessageLog {
       const size = statSync(path, { throwIfNoEntry: false })?.size
       if (size === undefined) mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
       else if (size >= FILE_BYTES_MAX) renameSync(path, `${path}.1`)
-      const line: RoleMessage = { at: new Date().toISOString(), level, text: textOf(message, fields) }
       // The line break comes first, so that a line that a full disk has cut does not spoil the next one.
-      appendFileSync(path, `\n${JSON.stringify(line)}`, { mode: 0o600 })
+      appendFileSync(path, `\n${JSON.stringify(messageOf(level, fields, message))}`, { mode: 0o600 })
     } catch { /* A role must go on when the disk is full, which is a problem of its own. */ }
   }
 
   #pathOf (role: unknown): string | null {
     return typeof role === 'string' && NAMES.role.pattern.test(role) ? join(this.#directory, role) : null
   }
+}
+
+/** A stack follows its message, indented. */
+export function messageOf (level: RoleMessage['level'], all: Fields, message: string): RoleMessage {
+  const { isError, stack, ...others } = all
+  const text = typeof stack === 'string'
+    ? `${textOf(message, others)}\n${stack.slice(0, STACK_MAX).replace(/^/gm, '  ')}`
+    : textOf(message, { ...others, stack })
+  return { at: new Date().toISOString(), level, text, ...isError === true && { isError } }
 }
 
 function textOf (message: string, fields: Fields): string {

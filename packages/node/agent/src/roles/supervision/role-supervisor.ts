@@ -408,7 +408,7 @@ export class RoleSupervisor {
         const warning = this.#progress.receive(message)
         if (this.#progress.ready && this.#revision === this.#desired.role.revision)
           this.settings.record(this.#desired.role)
-        return warning === null ? undefined : this.#warn(warning)
+        return warning === null ? undefined : this.#warn(warning, 'stack' in message ? message.stack : undefined)
       }
       case 'revoked':
         if (this.#phase === 'revoking') [this.#phase, this.releasedFor] = ['idle', this.#process?.revokedFor ?? null]
@@ -454,7 +454,9 @@ export class RoleSupervisor {
     this.#process?.kill(reason)
   }
 
-  #warn (message: string): void { this.#options.log.warn({ role: this.#desired.role.id }, message) }
+  #warn (message: string, stack?: string): void {
+    this.#options.log.warn({ role: this.#desired.role.id, ...stack && { stack } }, message)
+  }
 
   #handleExit (reason: string): void {
     const { role } = this.#desired

@@ -5,7 +5,10 @@ import { milliseconds, strings, time } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { byRole, roleHere, roleName } from './roles.ts'
 
-export const roleMessage = z.object({ at: time, level: z.enum(['info', 'warn']), text: z.string() })
+export const roleMessage = z.object({
+  at: time, level: z.enum(['info', 'warn']), text: z.string(),
+  isError: z.boolean().optional().meta({ description: 'Whether a message of the level `warn` was logged as an error.' })
+})
 export type RoleMessage = z.output<typeof roleMessage>
 
 /** A role on one of its nodes. */

@@ -21,7 +21,7 @@ import { type NextVersion, settingsLosingValue, workLosingCode } from '../../../
 import { consumerRows, consumersTable } from '../../../terminal/consumers-text.ts'
 import { DECLARE, describeCode, holderOf, problemCheck, roleChecks, undeclaredText } from './checks.ts'
 import { initialSettings, setOption, settingsOf, tryQuietly, writeSettings } from './settings.ts'
-import { findingsTable, nodesText, rolesTable, roleText } from './text.ts'
+import { findingsText, nodesText, rolesTable, roleText } from './text.ts'
 import { roleTool, type ScaffoldResult, testRole } from './tool.ts'
 import { changeNodes, confirmAgain, isInPlace, nextSource, previousOf, resumeOrAbort } from './update.ts'
 
@@ -418,7 +418,7 @@ export const roleTest = defineCommand({
     context.output.show({
       kind: 'RoleTried',
       item,
-      text: style => findingsTable(item, style)
+      text: style => findingsText(item, style)
     })
     if (item.undeclared.length > 0) context.progress.print(`warning: ${undeclaredText(item.undeclared)}. ${DECLARE}`)
     return item.findings.every(({ ok }) => ok) ? EXIT.ok : EXIT.partial

@@ -2,6 +2,7 @@
 import type { RoleMessage, RoleNode } from '@hivemind/api'
 import { defineCommand, timeIn } from '@hivemind/command'
 import { printable, resultOf, showOrWatch } from '@hivemind/command/output'
+import { roleMessageLines } from '@hivemind/command/roles'
 import { lacksField } from '../../../compat.ts'
 
 /** Messages of each node. A node keeps fewer than `all`. */
@@ -59,5 +60,5 @@ function linesOf (
   return [...logged, ...programs.flatMap(({ name, lines }) => lines.map(line => `${name}: ${line}`))]
 }
 
-const messageLines = ({ at, level, text }: RoleMessage, timestamps: boolean): readonly string[] =>
-  `${level === 'warn' ? 'warning: ' : ''}${text}`.split('\n').map(line => timestamps ? `${at} ${line}` : line)
+const messageLines = (message: RoleMessage, timestamps: boolean): readonly string[] =>
+  roleMessageLines(message).map(line => timestamps ? `${message.at} ${line}` : line)

@@ -2,7 +2,7 @@
 import type { Role, RoleHere, RoleNode } from '@hivemind/api'
 import { formatSize } from '@hivemind/base'
 import {
-  ageText, fields, formatDuration, type Paint, printable, renderTable, type Style
+  ageText, fields, formatDuration, type Paint, paint, printable, renderTable, type Style
 } from '@hivemind/command/output'
 import type { RoleTestResult } from './tool.ts'
 
@@ -142,7 +142,15 @@ export const rolesTable = (roles: readonly Role[], style: Style): string => rend
   empty: 'no roles; create one with: hivemind role scaffold NAME'
 }, style)
 
-export const findingsTable = ({ findings }: RoleTestResult, style: Style): string => renderTable({
+/** The table of the checks, and below it each error once, with its stack. */
+export function findingsText (result: RoleTestResult, style: Style): string {
+  const failures = Map.groupBy(result.findings.filter(({ details }) => details), ({ details = '' }) => details)
+  const reports = [...failures].map(([details, [first]]) =>
+    [paint(style, 'red', `${printable(first?.check ?? '')}:`), ...details.split('\n').map(printable)].join('\n  '))
+  return [findingsTable(result, style), ...reports].join('\n\n')
+}
+
+const findingsTable = ({ findings }: RoleTestResult, style: Style): string => renderTable({
   columns: [
     { title: 'CHECK' }, { title: 'SAMPLE', right: true }, { title: 'RESULT' }, { title: 'REASON', cut: true }
   ],
@@ -150,7 +158,7 @@ export const findingsTable = ({ findings }: RoleTestResult, style: Style): strin
     check,
     sample,
     { text: ok ? 'ok' : 'failed', paint: ok ? 'green' : 'red' },
-    reason.split('\n').at(-1) || '-'
+    reason.replaceAll(/\s*\n\s*/g, ' ') || '-'
   ]),
   empty: 'no checks'
 }, style)

@@ -51,6 +51,7 @@ export interface RoleTestResult {
     readonly sample: number
     readonly ok: boolean
     readonly reason: string
+    readonly details?: string
   }>
 }
 
