@@ -12,7 +12,7 @@ export const SESSIONS = {
       'recovery', 'backups', 'databases', 'disk-space'
     ),
     installed('write-a-role', 'roles', 'tasks'),
-    installed('events')
+    installed('events', 'debug-a-role')
   ],
   applications: [
     ['docs/start/tutorial.md', 'docs/how-to/setup.md', 'docs/how-to/patch-day.md'],

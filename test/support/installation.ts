@@ -24,7 +24,13 @@ export const PROGRAMS = ownPath.split(':').filter(folder => !folder.includes('no
 const OF_THIS_RUN = /^(npm_|HIVEMIND_|TAP|NODE_(?!EXTRA_CA_CERTS))/
 const clean = Object.fromEntries(Object.entries(inherited).filter(([name]) => !OF_THIS_RUN.test(name)))
 
-interface Place { readonly cwd: string, readonly home?: string, readonly isNobody?: boolean }
+interface Place {
+  readonly cwd: string
+  readonly home?: string
+  readonly isNobody?: boolean
+  /** Press Ctrl-C when this appears on stderr. */
+  readonly interruptAt?: RegExp
+}
 
 export class Machine {
   readonly folder = mkdtempSync(join(tmpdir(), 'hm-'))
@@ -46,13 +52,17 @@ export class Machine {
   }
 
   /** Run a command to its end, as this account or as `nobody`. */
-  run (command: string, words: readonly string[], { cwd, home = ownHome, isNobody }: Place): Promise<CommandResult> {
+  run (command: string, words: readonly string[], place: Place): Promise<CommandResult> {
+    const { cwd, home = ownHome, isNobody, interruptAt } = place
     const account = isNobody === true && IS_ROOT ? { uid: NOBODY, gid: NOBODY } : {}
     const env = { ...clean, PATH: [join(this.folder, 'bin'), ...PROGRAMS].join(':'), HOME: home, NO_COLOR: '1' }
     const child = spawn(command, words, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], ...account })
     let [stdout, stderr] = ['', '']
     child.stdout.on('data', chunk => { stdout += String(chunk) })
-    child.stderr.on('data', chunk => { stderr += String(chunk) })
+    child.stderr.on('data', chunk => {
+      stderr += String(chunk)
+      if (!child.killed && interruptAt?.test(stderr) === true) child.kill('SIGINT')
+    })
     return new Promise((resolve, reject) => {
       child.on('error', reject).on('close', code => resolve({ code, stdout, stderr }))
     })
@@ -93,6 +103,7 @@ export class Machine {
     const role = join(home, 'pages')
     await hivemind('role', 'scaffold', 'pages', '--dir', role)
     await hivemind('role', 'test', role)
+    t.match(await this.#developOnce(cwd, home, role), { code: 0, stderr: /pages 1\.0\.0 has reconciled/ })
     await hivemind('role', 'enable', role, '--on', 'a')
     const port = await freePort()
     const config = JSON.stringify({ zone: 'hive.test', listen: { a: `127.0.0.1:${port}` } })
@@ -102,6 +113,12 @@ export class Machine {
     resolver.setServers([`127.0.0.1:${port}`])
     t.ok(await resolver.resolveSoa('hive.test'))
     t.notMatch(readFileSync(join(home, '.hivemind/lab/a/agent.log'), 'utf8'), /cannot be called|Cannot find/)
+  }
+
+  /** Run `role dev` until the role has reconciled or is refused. */
+  async #developOnce (cwd: string, home: string, role: string): Promise<CommandResult> {
+    const place = { cwd, home, isNobody: true, interruptAt: /has reconciled|waiting for the next save/ }
+    return await this.run(join(cwd, 'node_modules/.bin/hivemind'), ['role', 'dev', role], place)
   }
 
   remove (): void { rmSync(this.folder, { recursive: true, force: true }) }

@@ -28,6 +28,7 @@ import { type Logger, makeLog, standardOutput } from './os/logging.ts'
 import { endProcess, printError } from './os/process-exit.ts'
 import { notifySupervisor } from './os/readiness.ts'
 import { ProcessLoader } from './processes/loader.ts'
+import type { Development } from './roles/development.ts'
 import { RoleLoader } from './roles/loader.ts'
 import { type BootstrappedNode, bootstrap, persistMembership } from './runtime/bootstrap.ts'
 import { Runtime } from './runtime/runtime.ts'
@@ -52,6 +53,7 @@ interface AgentParts {
   readonly node: BootstrappedNode
   readonly switches: DebugSwitches
   readonly startupTimes: StartupTimes
+  readonly development: Development | null
 }
 
 const sinceStartMs = (): number => Math.round(performance.now())
@@ -125,7 +127,7 @@ export class Agent {
     const problems = this.#monitor.problems.bind(this.#monitor)
     this.#roles = new RoleLoader({
       ...context, secrets: this.#secrets, broadcasts, problems, storage: { wal, db }, behindNat: () => nat.table,
-      events: this.#runtime.events, retainEntries: settings.retainEntries,
+      events: this.#runtime.events, retainEntries: settings.retainEntries, development: parts.development,
       backup: { create: ms => this.#node.backup(ms), recoveryKeys: () => this.#secrets.recoveryKeys() }
     })
     this.#processes = new ProcessLoader(context)
@@ -144,9 +146,12 @@ export class Agent {
    * Open a data directory and create its agent, which does not run yet.
    *
    * @param tracePath - file for the Raft trace; null for none
+   * @param development - only for the agent of `hivemind role dev`
    * @throws {HivemindError} HIVE_AGENT_*, HIVE_WAL_*, HIVE_DB_*: nothing was started
    */
-  static async open (directory: DataDirectory, tracePath: string | null): Promise<Agent> {
+  static async open (
+    directory: DataDirectory, tracePath: string | null, development: Development | null = null
+  ): Promise<Agent> {
     const loaded = sinceStartMs()
     const settings = readSettings(directory.path)
     const log = makeLog(settings.logLevel, settings.name)
@@ -167,7 +172,9 @@ export class Agent {
       // The API opens before the runtime performs these effects, and its readers need the outcomes.
       for (const effect of node.started.effects) outcomes.observe(effect)
       const startupTimes = { loaded, opened, applied: sinceStartMs() }
-      return new Agent({ directory, settings, addresses, log, storage, outcomes, node, switches, startupTimes })
+      return new Agent({
+        directory, settings, addresses, log, storage, outcomes, node, switches, startupTimes, development
+      })
     } catch (error) {
       await closeStorage(directory, storage)
       throw error
@@ -231,10 +238,17 @@ export class Agent {
     this.#stopping.abort()
     const running = await this.#starting?.then(() => true, () => false)
     await this.#roles.stopConsumers()
+    if (this.#parts.development !== null) await this.#removeWork()
     if (running === true) await this.#transferLeadership()
     if (await isFrozen(this.#parts.directory)) await this.#disconnect()
     await this.#close()
     this.#ended(EXIT.ok)
+  }
+
+  /** The cluster of `role dev` never comes back, so its roles clean up for good, and no program outlives it. */
+  async #removeWork (): Promise<void> {
+    await stopRoles(this.#parts.log, () => this.#roles.stop('removed'))
+    await this.#processes.endAll()
   }
 
   async #transferLeadership (): Promise<void> {

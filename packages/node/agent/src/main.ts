@@ -1,9 +1,11 @@
 /**
- * The agent's process: `main.js run --data-dir DIR [--standby] [--trace FILE]`.
+ * The agent's process: `main.js run --data-dir DIR [--standby] [--trace FILE]`. `hivemind role dev` adds
+ * `--role-dev DIR [--inspector-port PORT]`.
  *
  * This file handles the arguments, the signals and the exit code. The agent itself is in agent.ts.
  */
 
+import { existsSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
 import { resolve } from 'node:path'
@@ -16,6 +18,7 @@ import { printLines, standardError, standardOutput } from './os/logging.ts'
 import { endProcess, printError } from './os/process-exit.ts'
 import { notifySupervisor } from './os/readiness.ts'
 import { closeInheritedFiles } from './processes/spawn.ts'
+import { Development, type DevelopmentOptions } from './roles/development.ts'
 import { forgetFailedJoin, waitForSettings } from './standby.ts'
 import { DataDirectory } from './storage/data-directory.ts'
 import { isDiskFull, startWithSpace } from './storage/disk-full.ts'
@@ -45,9 +48,15 @@ async function main (): Promise<number> {
   try {
     directory = new DataDirectory(options.dataDirectory)
     checkProxy(process.env)
+    if (options.development !== null && !mayDevelop(directory)) {
+      printLines('--role-dev is only for the new agent that hivemind role dev starts')
+      return EXIT.usage
+    }
+    const development = options.development && new Development(options.development)
+    if (development !== null) process.on('disconnect', () => stopOn('the end of role dev'))
     if (options.isStandby && !(await waitForSettings(directory, stopping.signal))) return EXIT.ok
     for (;;) {
-      agent = await openAgent(directory, options.trace)
+      agent = await openAgent(directory, options.trace, development)
       const { ended } = agent
       if (stopSignal === null) await agent.start()
       else void agent.stop(stopSignal) // The signal arrived while the storage was being opened.
@@ -67,11 +76,15 @@ async function main (): Promise<number> {
   }
 }
 
+/** Such an agent may leave hangs undetected, and removes its roles when it stops. So it never runs a real node. */
+const mayDevelop = (directory: DataDirectory): boolean =>
+  process.connected === true && !directory.wasMember() && !existsSync(directory.file('agent.json'))
+
 /** Open the agent. On a full disk it waits for space, and says so. */
-function openAgent (directory: DataDirectory, trace: string | null): Promise<Agent> {
+function openAgent (directory: DataDirectory, trace: string | null, development: Development | null): Promise<Agent> {
   const open = async (): Promise<Agent> => {
     finishArchiving(directory)
-    return await Agent.open(directory, trace)
+    return await Agent.open(directory, trace, development)
   }
   return startWithSpace(open, ({ message }) => {
     printLines(`the disk is full; the agent waits for space: ${message}`)
@@ -84,6 +97,7 @@ interface Options {
   readonly isForeground: boolean
   readonly isStandby: boolean
   readonly trace: string | null
+  readonly development: DevelopmentOptions | null
 }
 
 /** Command line options; null when they are invalid. */
@@ -93,12 +107,17 @@ function readOptions (): Options | null {
       allowPositionals: true,
       options: {
         'data-dir': { type: 'string' }, foreground: { type: 'boolean', default: false },
-        standby: { type: 'boolean', default: false }, trace: { type: 'string' }
+        standby: { type: 'boolean', default: false }, trace: { type: 'string' },
+        'role-dev': { type: 'string' }, 'inspector-port': { type: 'string' }
       }
     })
     const { 'data-dir': path = '', foreground: isForeground, standby: isStandby, trace } = values
     if (positionals[0] !== 'run' || path === '' || trace === '') return null
-    return { dataDirectory: resolve(path), isForeground, isStandby, trace: trace === undefined ? null : resolve(trace) }
+    const { 'role-dev': role, 'inspector-port': port } = values
+    return {
+      dataDirectory: resolve(path), isForeground, isStandby, trace: trace === undefined ? null : resolve(trace),
+      development: role === undefined ? null : { path: role, inspectorPort: port === undefined ? null : Number(port) }
+    }
   } catch {
     return null
   }

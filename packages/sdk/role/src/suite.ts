@@ -3,20 +3,12 @@
  * samples.
  */
 import type { Role, Sample } from './definition/definition.ts'
-import { errorReport } from './failures/error-report.ts'
+import { type Finding, failedCheck } from './failures/finding.ts'
 import { Harness } from './harness.ts'
 import { defaultsOf } from './kinds/defaults.ts'
-import { locatedMessage } from './source-location.ts'
 import type { RoleState } from './state/state.ts'
 
-export interface Finding {
-  readonly check: string
-  readonly sample: number
-  readonly ok: boolean
-  readonly reason: string
-  /** The stack and the causes of an error, or the output of a failed test. */
-  readonly details?: string
-}
+export type { Finding }
 
 /** Time for a role to settle or to stop. */
 const TIMEOUT_MS = 5_000
@@ -159,9 +151,6 @@ export async function conform (role: Role, timeoutMs = TIMEOUT_MS): Promise<read
   }
   return findings
 }
-
-export const failedCheck = (check: string, sample: number, error: unknown): Finding =>
-  ({ check, sample, ok: false, reason: locatedMessage(error), details: errorReport(error) })
 
 /** The last error of `reconcile`, with the line that threw it. */
 function lastFailure ({ said }: Harness): string | undefined {

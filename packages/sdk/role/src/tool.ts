@@ -8,12 +8,13 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type ErrorDetails, EXIT, HivemindError } from '@hivemind/base'
 import { errorOf } from './errors.ts'
+import { type Finding, failedCheck } from './failures/finding.ts'
 import { runOwnTests } from './failures/own-tests.ts'
 import { undeclaredIn } from './runner/ask-checks.ts'
 import { loadRole, provideSdk } from './runner/module-loader.ts'
 import { scaffold } from './scaffold/scaffold.ts'
 import { packSdk, sdkFileName } from './scaffold/sdk-package.ts'
-import { conform, type Finding, failedCheck } from './suite.ts'
+import { conform } from './suite.ts'
 
 const NAME = /^[a-z][a-z0-9-]{0,30}$/
 
@@ -49,6 +50,9 @@ async function testRole (path: string): Promise<object | ErrorDetails> {
     const unhandled = collectUnhandled()
     const findings = [...await conform(role), ...unhandled, ...runOwnTests(path)]
     return { name, version, holders, degraded, findings, undeclared: undeclaredIn(role) }
+  } catch (error) {
+    process.removeAllListeners('uncaughtException') // This one is not the role's.
+    throw error
   } finally {
     process.chdir('/')
     rmSync(directory, { recursive: true, force: true })

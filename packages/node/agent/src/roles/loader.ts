@@ -47,7 +47,7 @@ const replacements = (keys: readonly string[], facts: Readonly<Record<string, un
 
 interface RoleLoaderOptions
   extends AgentContext,
-    Pick<NodeServices, 'storage' | 'events' | 'retainEntries' | 'problems' | 'backup' | 'behindNat'> {
+    Pick<NodeServices, 'storage' | 'events' | 'retainEntries' | 'problems' | 'backup' | 'behindNat' | 'development'> {
   readonly secrets: { readonly ask: AskVoter, readonly audit: RolesOptions['audit'] }
   readonly broadcasts: Broadcasts
 }
@@ -87,9 +87,10 @@ export class RoleLoader {
   constructor (
     { kernel, runtime, dataDirectory, tickMs, secrets, log, broadcasts, calls, ...rest }: RoleLoaderOptions
   ) {
+    const { development = null } = rest
     this.broadcasts = broadcasts
     this.#calls = calls
-    this.#messages = new MessageLog(dataDirectory)
+    this.#messages = new MessageLog(dataDirectory, (role, message) => development?.logged(role, message))
     this.#progress = sharedQuestion(
       async () => await progressOf(kernel, async () => (await (await this.#loading)?.progress()) ?? [])
     )
@@ -98,7 +99,7 @@ export class RoleLoader {
       calls, storage: rest.storage, problems: rest.problems, backup: rest.backup, audit: secrets.audit,
       self: { id: kernel.self, name: kernel.name }, dataDirectory, log: this.#messages.beside(log), broadcasts,
       control: () => kernel.control, now: () => runtime.wallClock.now(), reach: async () => await this.reach(),
-      degraded: () => isDegraded(kernel), behindNat: rest.behindNat,
+      degraded: () => isDegraded(kernel), behindNat: rest.behindNat, development,
       events: rest.events, retainEntries: rest.retainEntries, appliedIndex: runtime.appliedIndex,
       readSecret: async request => await secrets.ask('read', request, SECRET_MS),
       writeSecret: async request => await secrets.ask('write', request, SECRET_MS),

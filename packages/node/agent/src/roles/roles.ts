@@ -266,9 +266,9 @@ export class Roles {
   #directory (role: string): string { return roleDirectory(this.#node, role) }
 
   #supervisorOptions (role: string) {
-    const { self, log, audit, request, topics, broadcasts, now, quietMs } = this.#node
+    const { self, log, audit, request, topics, broadcasts, now, quietMs, development = null } = this.#node
     return {
-      self, log, audit, request, topics, broadcasts, now, quietMs, answer: this.#requests.answer,
+      self, log, audit, request, topics, broadcasts, now, quietMs, development, answer: this.#requests.answer,
       isNodeRemoved: () => this.#isNodeRemoved || this.#node.control().tombstones.has(self.id),
       begins: (role: Role, fence: Index) => this.#footprint.begin(role, fence),
       publish: (topic: string, facts: Readonly<Record<string, unknown>>) => this.#footprint.publish(role, topic, facts),

@@ -5,7 +5,8 @@ import { type AnyCommand, errorOf } from '@hivemind/command'
 export const isLinux = (): boolean => process.platform === 'linux'
 
 /** Whether each use of the command is about agents on this machine. */
-export const needsLinux = ({ name, isLocal }: AnyCommand): boolean => isLocal === true || name.startsWith('lab ')
+export const needsLinux = ({ name, isLocal }: AnyCommand): boolean =>
+  isLocal === true || name.startsWith('lab ') || name === 'role dev'
 
 /** @throws {HivemindError} HIVE_CLI_SYSTEM */
 export function requireLinux (command: string): void {

@@ -82,6 +82,25 @@ export async function startAgent (dataDir: string): Promise<StartedAgent> {
 }
 
 /**
+ * Start the agent of `role dev` on standby. It has a session of its own, so that only the command gets the signals of
+ * the terminal, and it ends when its IPC channel closes.
+ *
+ * @param path - the directory of the role
+ */
+export function spawnDevAgent (dataDir: string, path: string, inspectorPort: number | null): ChildProcess {
+  const inspector = inspectorPort === null ? [] : ['--inspector-port', String(inspectorPort)]
+  // These sockets belong to the real agent of this machine.
+  const { HIVEMIND_LITE_SOCKET: _lite, NOTIFY_SOCKET: _supervisor, ...env } = agentEnvironment(dataDir)
+  const log = openSync(join(dataDir, 'agent.log'), 'a', 0o600)
+  try {
+    const args = [...agentArguments(dataDir), '--standby', '--role-dev', path, ...inspector]
+    return spawn(args, { detached: true, stdio: ['ignore', log, log, 'ipc'], env })
+  } finally {
+    closeSync(log)
+  }
+}
+
+/**
  * Run the agent in the foreground: this process becomes the agent (execve), with the same arguments and options for
  * Node as one in the background. So a supervisor has one process to watch, to signal and to kill.
  */

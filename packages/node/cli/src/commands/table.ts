@@ -139,6 +139,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AnyCommand>>> = {
   'role facts': async () => anyCommand((await import('./workloads/role/commands.ts')).roleFacts),
   'role scaffold': async () => anyCommand((await import('./workloads/role/commands.ts')).roleScaffold),
   'role test': async () => anyCommand((await import('./workloads/role/commands.ts')).roleTest),
+  'role dev': async () => anyCommand((await import('./workloads/role/dev.ts')).roleDev),
   'role restart': async () => anyCommand((await import('./workloads/role/holders.ts')).roleRestart),
   'role move': async () => anyCommand((await import('./workloads/role/holders.ts')).roleMove),
   'role logs': async () => anyCommand((await import('./workloads/role/logs.ts')).roleLogs),

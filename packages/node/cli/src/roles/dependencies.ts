@@ -9,6 +9,9 @@ import { dirname, join, posix } from 'node:path'
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 
+/** The files that a role can start with; see `entryOf` in packages/sdk/role. */
+export const ENTRIES = ['index.ts', 'index.js', 'index.mjs']
+
 interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>
   readonly optionalDependencies?: Readonly<Record<string, string>>

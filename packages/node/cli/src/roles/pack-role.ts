@@ -10,7 +10,7 @@ import { join, posix, relative } from 'node:path'
 import { formatSize, HivemindError, LIMITS } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 import { type ArchiveEntry, writeArchive } from '../archive.ts'
-import { manifestIn, type PackedPackage, PROVIDED, productionDependencies, wantedBy } from './dependencies.ts'
+import { ENTRIES, manifestIn, type PackedPackage, PROVIDED, productionDependencies, wantedBy } from './dependencies.ts'
 import { readTarball, realpathIn, type TarballEntry } from './tarball.ts'
 
 export interface PackedRole {
@@ -22,8 +22,6 @@ export interface PackedRole {
 
 interface FoundFile extends ArchiveEntry { readonly bytes: number }
 
-/** The files that a role can start with; see `entryOf` in packages/sdk/role. */
-const ENTRIES = ['index.ts', 'index.js', 'index.mjs']
 const FOLDERS_NAMED = 5
 
 /** @throws {HivemindError} HIVE_CLI_PACK: a dependency or the main file is missing, or there is too much */

@@ -1,8 +1,8 @@
 /** Runs a role's own test files for `hivemind role test`, each in a process of its own, and says why one has failed. */
 import { type SpawnSyncOptions, spawnSync } from 'node:child_process'
 import { closeSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { extname, join } from 'node:path'
-import type { Finding } from '../suite.ts'
+import { join } from 'node:path'
+import type { Finding } from './finding.ts'
 
 /** Begins the report of each failed test in the output. */
 export const FAILED_MARK = 'failed test: '
@@ -19,10 +19,10 @@ interface Outcome {
 
 export function runOwnTests (path: string): readonly Finding[] {
   if (!statSync(path).isDirectory()) return []
-  const moduleOf = (name: string): string => import.meta.resolve(`${name}${extname(import.meta.url)}`)
-  const options = [
-    ...process.execArgv, '--import', moduleOf('../provide-sdk'), `--test-reporter=${moduleOf('./test-reporter')}`
-  ]
+  const isSource = import.meta.url.endsWith('.ts')
+  const sdk = import.meta.resolve(isSource ? '../provide-sdk.ts' : '../provide-sdk.js')
+  const reporter = import.meta.resolve(isSource ? './test-reporter.ts' : './test-reporter.js')
+  const options = [...process.execArgv, '--import', sdk, `--test-reporter=${reporter}`]
   return readdirSync(path).filter(name => /\.test\.[jt]s$/.test(name))
     .map(name => findingOf(name, runToEnd([...options, join(path, name)])))
 }

@@ -1,6 +1,6 @@
 /**
- * The reporter of `node:test` with which `hivemind role test` runs a role's own tests. It prints only failures, and ends
- * a process that stays alive after one, as when a failed test has not closed its server.
+ * The reporter of `node:test` with which `hivemind role test` runs a role's own tests. It prints only failures, and
+ * ends a process that stays alive after one, as when a failed test has not closed its server.
  */
 import type { TestEvent } from 'node:test/reporters'
 import { errorReport } from './error-report.ts'
@@ -11,8 +11,6 @@ const QUIET_MS = 2_000
 
 // biome-ignore lint/style/noDefaultExport: Node loads a reporter by its default export.
 export default async function * report (events: AsyncIterable<TestEvent>): AsyncGenerator<string, void, void> {
-  // Of an error that comes after its test has ended, Node would tell only the message.
-  process.on('unhandledRejection', error => console.error(`unhandled rejection: ${errorReport(error)}`))
   let timer: NodeJS.Timeout | undefined
   for await (const event of events) {
     timer?.refresh()

@@ -1,7 +1,6 @@
 /** Makes errors name the role's own lines where Node would not: below deep libraries, and after a failed connection. */
 import { subscribe } from 'node:diagnostics_channel'
-import { errorMonitor } from 'node:events'
-import type { Socket } from 'node:net'
+import { type EventEmitter, errorMonitor } from 'node:events'
 
 /** Node keeps ten frames, which a database client uses up by itself. */
 const FRAMES = 30
@@ -13,11 +12,11 @@ export function traceErrors (): void {
   if (isTracing) return
   isTracing = true
   Error.stackTraceLimit = Math.max(Error.stackTraceLimit, FRAMES)
-  subscribe('net.client.socket', message => rememberCaller((message as { readonly socket: Socket }).socket))
+  subscribe('net.client.socket', message => rememberCaller((message as { readonly socket: EventEmitter }).socket))
 }
 
 /** The error of a refused connection is made by the event loop, so it gets the frames of the call that began it. */
-function rememberCaller (socket: Socket): void {
+function rememberCaller (socket: EventEmitter): void {
   const caller: { stack?: string } = {}
   Error.captureStackTrace(caller, rememberCaller)
   const addFrames = (error: unknown): void => {

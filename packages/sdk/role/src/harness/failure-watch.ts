@@ -14,17 +14,35 @@ function printIfFailed (exitCode: number): void {
   if (exitCode !== 0) for (const report of reports) process.stderr.write(`an error of the role: ${report}\n`)
 }
 
+function keep (report: string): void {
+  if (!process.listeners('exit').includes(printIfFailed)) process.on('exit', printIfFailed)
+  reports.add(report)
+  for (const oldest of [...reports].slice(0, -REPORTS_MAX)) reports.delete(oldest)
+}
+
 /** Keep the stack of an event, to print it if the tests of this process fail. */
 export function keepStack (event: RunnerEvent): void {
   if (!('stack' in event) || event.stack === undefined) return
-  if (!process.listeners('exit').includes(printIfFailed)) process.on('exit', printIfFailed)
-  reports.add(event.type === 'log' ? `${event.message}\n${event.stack}` : event.stack)
-  for (const oldest of [...reports].slice(0, -REPORTS_MAX)) reports.delete(oldest)
+  keep(event.type === 'log' ? `${event.message}\n${event.stack}` : event.stack)
+}
+
+const keepUnhandled = (error: unknown): void => keep(`nothing handled this:\n${errorReport(error)}`)
+
+/**
+ * Of an unhandled error, `node:test` may tell only the message. Where no test runner listens, a listener of ours would
+ * keep the error from ending the process.
+ */
+function watchUnhandled (): void {
+  const listeners = process.listeners('unhandledRejection')
+  if (listeners.length === 0 || listeners.includes(keepUnhandled)) return
+  process.on('unhandledRejection', keepUnhandled).on('uncaughtExceptionMonitor', keepUnhandled)
 }
 
 export class FailureWatch {
   /** One for each call of `until`. */
   readonly #listeners = new Set<(error: unknown, tries: number) => void>()
+
+  constructor () { watchUnhandled() }
 
   /** `select` or `reconcile` has thrown. @param tries - how often in a row */
   readonly failed = (error: unknown, tries: number): void => {

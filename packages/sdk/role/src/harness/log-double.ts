@@ -81,6 +81,7 @@ export class LogDouble {
 /** If the consumer has thrown, the stack is that of its error. */
 function failure (consumer: string, outcome: ConsumerOutcome): Error {
   const error = new Error(`consumer ${consumer}: ${'error' in outcome ? outcome.error : 'the role is not held'}`)
-  if (outcome.type === 'failed' && outcome.stack !== undefined) error.stack = `Error: ${error.message}\n${outcome.stack}`
+  if (outcome.type === 'failed' && outcome.stack !== undefined)
+    error.stack = `Error: ${error.message}\n${outcome.stack}`
   return error
 }

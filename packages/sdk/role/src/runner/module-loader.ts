@@ -4,7 +4,7 @@
  * A role without node_modules gets this SDK and zod from here, so a new scaffold runs before anything is installed.
  */
 import { existsSync, statSync } from 'node:fs'
-import { registerHooks } from 'node:module'
+import { registerHooks, setSourceMapsSupport } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { ErrorDetails } from '@hivemind/base'
@@ -42,6 +42,7 @@ export async function loadRole (path: string): Promise<Role | ErrorDetails> {
   const entry = entryOf(path)
   if (entry === null)
     return errorOf('HIVE_ROLE_LOAD', `${path} does not exist, or is a directory without ${ENTRIES.join(', ')}`)
+  if (!entry.endsWith('.ts') && existsSync(`${entry}.map`)) setSourceMapsSupport(true, { nodeModules: false })
   try {
     const role = roleIn(await import(pathToFileURL(entry).href) as object, entry)
     return 'code' in role ? role : await scheduleProblem(role.timedWork ?? []) ?? role

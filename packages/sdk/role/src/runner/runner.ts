@@ -358,8 +358,9 @@ export class Runner {
   }
 
   #handleFailure (error: unknown): void {
+    const message = messageOf(error).slice(0, 1_000)
     this.#tries++
-    this.#host.emit({ type: 'failed', message: messageOf(error).slice(0, 1_000), tries: this.#tries, ...traceOf(error) })
+    this.#host.emit({ type: 'failed', message, tries: this.#tries, ...traceOf(error) })
     this.#host.failed?.(error, this.#tries)
     const { retryMs = RETRY_MS, retryMsMax = RETRY_MS_MAX } = this.#host
     this.#scheduleRetry(backoffMs(this.#tries, retryMs, retryMsMax))

@@ -57,9 +57,11 @@ function claimDirectory (dir: string, demo: string): void {
   if (existsSync(pidFileOf(dir, demo))) {
     const pid = Number(readFileSync(pidFileOf(dir, demo), 'utf8'))
     if (isDemo(pid, demo))
-      throw new HivemindError(errorOf('HIVE_CLI_LAB_RUNS', `hivemind lab ${demo} is running in ${dir}, pid ${pid}`, {
-        hint: 'Stop it with Ctrl-C, or choose another --dir.'
-      }))
+      throw new HivemindError(
+        errorOf('HIVE_CLI_LAB_RUNS', `hivemind ${commandOf(demo)} is running in ${dir}, pid ${pid}`, {
+          hint: 'Stop it with Ctrl-C, or choose another --dir.'
+        })
+      )
   } else if (readdirSync(dir).length > 0)
     throw new HivemindError(errorOf('HIVE_CLI_TAKEN', `${dir} is not empty`, { hint: 'Choose an empty --dir.' }))
   writeFileSync(pidFileOf(dir, demo), String(process.pid))
@@ -70,8 +72,12 @@ function releaseDirectory (dir: string, demo: string): void {
   rmdirSync(dir)
 }
 
+/** The directories of `role dev` have the names `role`, `role-2` and so on. */
+const commandOf = (demo: string): string => demo.startsWith('role') ? 'role dev' : `lab ${demo}`
+
+/** After a restart of the machine, this very process may have the pid of an earlier one. */
 const isDemo = (pid: number, demo: string): boolean =>
-  commandLineOf(pid).some((word, at, words) => word === 'lab' && words[at + 1] === demo)
+  pid !== process.pid && commandLineOf(pid).some((word, at, words) => `${word} ${words[at + 1]}` === commandOf(demo))
 
 async function stopDemo (context: Context, dir: string, demo: string): Promise<void> {
   const lab = readLab(dir)

@@ -205,7 +205,10 @@ export class Delivery {
   }
 
   #failResume (outcome: CallOutcome): void {
-    this.#holdUp('error' in outcome ? { ...NO_OBSTACLE, state: 'failing', error: `resume: ${outcome.error}` } : null, outcome)
+    this.#holdUp(
+      'error' in outcome ? { ...NO_OBSTACLE, state: 'failing', error: `resume: ${outcome.error}` } : null,
+      outcome
+    )
     this.#backOff()
   }
 

@@ -24,7 +24,8 @@ export interface ConsumerTerms {
   /** The version that this node runs. */
   readonly role: Role
   readonly fence: Index
-  readonly degraded: boolean
+  /** Whether the role may be waiting for a quorum or for its debugger. */
+  readonly mayWait: boolean
   /** The role's `stallMs`. */
   readonly limitMs: number
 }
@@ -163,7 +164,7 @@ export class RoleConsumers {
   /** A move cannot be followed while a call runs, so it also ends a stall of a role that declares no limit. */
   #checkProgress (name: string, call: RunningCall): void {
     const nowMs = this.#host.nowMs()
-    if (this.#terms.degraded) call.progressedAtMs = nowMs // It may be waiting for a quorum.
+    if (this.#terms.mayWait) call.progressedAtMs = nowMs
     const isMoved = this.#recordOf(name)?.movedIndex !== call.movedIndex
     const limitMs = Math.min(this.#terms.limitMs, isMoved ? STALLED_MS : Infinity)
     if (nowMs - call.progressedAtMs >= limitMs) this.#host.kill(`consumer ${name}: ${stallText(call, limitMs)}`)

@@ -74,6 +74,7 @@ export class RoleInspection {
       const process = new RoleProcess({
         role: 'described', main, directory, account, log, isShipped: shippedRoleAt(source) !== undefined,
         limits: { ...DEFAULT_LIMITS, nice: 0 }, // A caller waits for the result.
+        spawn: this.#options.development?.spawnAhead,
         received: message => { resolve(message); process.kill('its manifest was read') },
         exited: reason => { clearInterval(timeout); resolve([reason, ...process.lastLines].join('; ')) }
       })

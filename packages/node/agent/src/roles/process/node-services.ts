@@ -18,6 +18,7 @@ import type { Events } from '../../events/event-reader.ts'
 import type { Logger } from '../../os/logging.ts'
 import type { SecretRead, SecretReadRequest, SecretWriteRequest } from '../../secrets/voter-requests.ts'
 import type { AppliedIndex } from '../../storage/applied-index.ts'
+import type { Development } from '../development.ts'
 import type { Topics } from './state-updates.ts'
 
 export interface NodeServices {
@@ -26,6 +27,8 @@ export interface NodeServices {
   readonly log: Pick<Logger, 'info' | 'warn'>
   readonly audit: Audit
   readonly now: () => WallMs
+  /** Only in the agent of `hivemind role dev`. */
+  readonly development?: Development | null
 
   /** The applied state. */
   readonly control: () => Readonly<Control>

@@ -36,6 +36,10 @@ export interface RoleProcessOptions {
   readonly isShipped?: boolean
   readonly hasConsumers?: boolean
   readonly limits?: ProcessLimits
+  /** Where it accepts a debugger, on loopback. It may then rest at a breakpoint, so it never counts as hanging. */
+  readonly inspectorPort?: number | null
+  /** Replaces `spawnChild`. */
+  readonly spawn?: typeof spawnChild | undefined
   readonly log: Pick<Logger, 'info' | 'warn'>
   /** The agent's wall clock. Without it, the role has only the system's. */
   readonly now?: () => number
@@ -86,6 +90,7 @@ export class RoleProcess {
   /** How long the agent's event loop had been busy at the last message. */
   #agentBusyMs = performance.eventLoopUtilization().active
   #nextPing = 0
+  #answeredPing = 0
   #clockOffsetMs = Infinity
   #killReason: string | null = null
   #exited = false
@@ -104,14 +109,15 @@ export class RoleProcess {
 
   constructor (options: RoleProcessOptions) {
     this.#options = options
-    const { role, main, directory, account, log, limits = DEFAULT_LIMITS } = options
+    const { role, main, directory, account, log, limits = DEFAULT_LIMITS, inspectorPort, spawn = spawnChild } = options
     this.#memoryMiB = limits.memoryMiB
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     const conditions = process.execArgv.filter(word => word.startsWith('--conditions'))
     const semiSpaceMb = options.hasConsumers ? CONSUMER_SEMI_SPACE_MB : SEMI_SPACE_MB
     // With everything around the heap, a process needs up to about twice as much.
     const heap = [`--max-old-space-size=${Math.floor(limits.memoryMiB / 2)}`, `--max-semi-space-size=${semiSpaceMb}`]
-    this.#child = spawnChild(process.execPath, [...conditions, ...heap, ONE_COMPILER, main], {
+    const inspector = inspectorPort == null ? [] : [`--inspect=127.0.0.1:${inspectorPort}`]
+    this.#child = spawn(process.execPath, [...conditions, ...inspector, ...heap, ONE_COMPILER, main], {
       cwd: directory,
       env: {
         HIVEMIND_ROLE: role,
@@ -150,6 +156,8 @@ export class RoleProcess {
   }
 
   get pid (): number { return this.#child.pid ?? 0 }
+  /** Whether a debugger may hold it. */
+  get mayRest (): boolean { return this.#options.inspectorPort != null }
   /** How long its `reconcile` had been running at the last health check; 0 for none. */
   get reconcilingMs (): number { return this.#reconcilingMs }
   /** Its last lines of output, oldest first. */
@@ -242,6 +250,7 @@ export class RoleProcess {
     if (message.type === 'revoked') this.#handleRevoked()
     if (message.type === 'hello' || message.type === 'pong') this.missingPackages = message.missingPackages ?? []
     if (message.type !== 'pong') return this.#options.received(message)
+    this.#answeredPing = message.id
     this.#reconcilingMs = message.reconcilingMs ?? 0
     this.activity = message.activity
   }
@@ -268,9 +277,10 @@ export class RoleProcess {
     const rss = this.rssBytes()
     if (rss > this.#memoryMiB * MIB)
       return this.kill(`it used ${Math.round(rss / MIB)} MiB of memory, at most ${this.#memoryMiB} are allowed`)
-    const hang = this.#hangs.check(this.#time.ms, threadStateOf(this.pid))
+    const hang = this.mayRest ? null : this.#hangs.check(this.#time.ms, threadStateOf(this.pid))
     if (hang !== null) return this.kill(hang)
-    this.send({ type: 'ping', id: ++this.#nextPing })
+    // After a long rest, the answers to all pings would be a flood.
+    if (!this.mayRest || this.#answeredPing === this.#nextPing) this.send({ type: 'ping', id: ++this.#nextPing })
     this.#sendClock()
   }
 

@@ -18,6 +18,7 @@ const SECRET_FIELDS: ReadonlySet<string> = new Set(['token', 'secret', 'authoriz
 
 type RoleLog = Pick<Logger, 'info' | 'warn'>
 type Fields = Readonly<Record<string, unknown>>
+type Listener = (role: string, message: RoleMessage) => void
 
 export interface MessageQuery {
   readonly role: string
@@ -28,8 +29,13 @@ export interface MessageQuery {
 
 export class MessageLog {
   readonly #directory: string
+  readonly #listener: Listener
 
-  constructor (dataDirectory: string) { this.#directory = join(dataDirectory, 'roles', '.messages') }
+  /** @param listener - gets each message at once */
+  constructor (dataDirectory: string, listener: Listener = () => {}) {
+    this.#directory = join(dataDirectory, 'roles', '.messages')
+    this.#listener = listener
+  }
 
   /** A log that writes to the given one, and keeps here what has the field `role`. */
   beside (log: RoleLog): RoleLog {
@@ -52,11 +58,13 @@ export class MessageLog {
     const path = this.#pathOf(role)
     if (path === null) return
     try {
+      const line = messageOf(level, fields, message)
+      this.#listener(String(role), line)
       const size = statSync(path, { throwIfNoEntry: false })?.size
       if (size === undefined) mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
       else if (size >= FILE_BYTES_MAX) renameSync(path, `${path}.1`)
       // The line break comes first, so that a line that a full disk has cut does not spoil the next one.
-      appendFileSync(path, `\n${JSON.stringify(messageOf(level, fields, message))}`, { mode: 0o600 })
+      appendFileSync(path, `\n${JSON.stringify(line)}`, { mode: 0o600 })
     } catch { /* A role must go on when the disk is full, which is a problem of its own. */ }
   }
 

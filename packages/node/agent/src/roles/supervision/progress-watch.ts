@@ -11,8 +11,8 @@ export interface ProgressSample {
   readonly phase: Phase
   /** The step of the running `reconcile`; null if none runs. */
   readonly step: number | null
-  /** Without a quorum, a role may have to wait, and a new process could not even read its secrets. */
-  readonly degraded: boolean
+  /** A role may have to wait for a quorum, without which a new process would fare no better, or for its debugger. */
+  readonly mayWait: boolean
 }
 
 const seconds = (ms: number): string => `${Math.round(ms / 1_000)} s`
@@ -32,11 +32,11 @@ export class ProgressWatch {
 
   constructor (nowMs: number) { this.#nowMs = this.#progressedAt = this.#startedAt = this.#succeededAt = nowMs }
 
-  observe (nowMs: number, { phase, step, degraded }: ProgressSample): void {
+  observe (nowMs: number, { phase, step, mayWait }: ProgressSample): void {
     this.#nowMs = nowMs
-    if (degraded || phase !== 'working' || step === null || step !== this.#step) this.#progressedAt = nowMs
-    if (degraded || phase === 'working' || phase === 'asleep') this.#startedAt = nowMs
-    if (degraded || !this.#isThrowing) this.#succeededAt = nowMs
+    if (mayWait || phase !== 'working' || step === null || step !== this.#step) this.#progressedAt = nowMs
+    if (mayWait || phase === 'working' || phase === 'asleep') this.#startedAt = nowMs
+    if (mayWait || !this.#isThrowing) this.#succeededAt = nowMs
     this.#step = step
     this.#wasOverdue ||= this.isOverdue
   }

@@ -20,7 +20,7 @@ import { WriteWatch } from './write-watch.ts'
 
 /** What the supervisor of one role is given. Its paths and functions are already bound to that role. */
 export interface RoleSupervisorOptions
-  extends Pick<NodeServices, 'self' | 'log' | 'audit' | 'request' | 'broadcasts' | 'topics' | 'now'>,
+  extends Pick<NodeServices, 'self' | 'log' | 'audit' | 'request' | 'broadcasts' | 'topics' | 'now' | 'development'>,
     Pick<LaunchPreparationOptions, 'locate' | 'prepare'> {
   /** The program that role processes run. */
   readonly main: string

@@ -107,15 +107,18 @@ export class RoleSupervisor {
   }
 
   #updateConsumers (): void {
-    const { role, fence, degraded } = this.#desired
-    if (fence !== null) this.#consumers.update({ role, fence, degraded, limitMs: this.#watch.limitMs })
+    const { role, fence } = this.#desired
+    if (fence !== null) this.#consumers.update({ role, fence, mayWait: this.#mayWait, limitMs: this.#watch.limitMs })
   }
+
+  /** Whether the role owes no progress, because it may be waiting for a quorum or resting at a breakpoint. */
+  get #mayWait (): boolean { return this.#desired.degraded || this.#process?.mayRest === true }
 
   #checkProgress (): void {
     const nowMs = this.#time.ms
     const { step = null, writingCalls = 0 } = this.#process?.activity ?? {}
     this.#messages.writes.observe(nowMs, writingCalls)
-    this.#watch.observe(nowMs, { phase: this.#phase, step, degraded: this.#desired.degraded })
+    this.#watch.observe(nowMs, { phase: this.#phase, step, mayWait: this.#mayWait })
     if (this.#watch.isOverdue) this.#process?.kill(this.#watch.problem)
   }
 
@@ -304,6 +307,7 @@ export class RoleSupervisor {
   }
 
   #offerSleep (): void {
+    if (this.#process?.mayRest === true) return // Its debugger would lose it.
     if (!this.#sleep.isQuiet || !this.#progress.ready || this.#progress.problem + this.settings.problem !== '') return
     void this.#sleep.offer(async () => await this.#call(OFFER_SLEEP, null, true, OFFER_MS), () => {
       this.#phase = 'asleep'
@@ -334,7 +338,7 @@ export class RoleSupervisor {
 
   #start (): void {
     if (this.#restarts.isWaiting || this.#onStopped !== null) return
-    const { main, directory, log, self, now } = this.#options
+    const { main, directory, log, self, now, development } = this.#options
     const { role, control: { cluster } } = this.#desired
     const launch = this.#launch.take(role)
     if (launch === undefined) return
@@ -346,6 +350,7 @@ export class RoleSupervisor {
       started = new RoleProcess({
         role: role.id, main, directory, account: launch.account, log, now, limits: this.#limits.present,
         isShipped: shippedRoleAt(role.source) !== undefined, hasConsumers: role.consumes !== undefined,
+        inspectorPort: development?.inspectorPortOf(role) ?? null,
         drained: () => { if (this.#process === started) this.#reconcile() },
         received: message => { if (this.#process === started) this.#receive(message) },
         exited: reason => { if (this.#process === started) this.#handleExit(reason) }
@@ -391,6 +396,7 @@ export class RoleSupervisor {
 
   #receive (message: FromRole): void {
     if (this.#phase === 'asleep') return
+    this.#options.development?.received(this.#desired.role.id, this.#revision, message)
     if (message.type === 'reconciled' || message.type === 'failed') {
       this.#watch.ended(message.type)
       if (this.#sleep.isDormant) this.#sleep.end()

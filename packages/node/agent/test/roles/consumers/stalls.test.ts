@@ -12,7 +12,7 @@ t.test('a call without progress is a stall, a restart names its event, and a mov
   const first = log.append('sold')
   log.append('sold')
   const node = { self: { id: 'a' }, dataDirectory: '', log: { warn () {} }, control: () => log.control }
-  const terms = { role: log.control.roles.get('ledger') as Role, fence: index(3), degraded: false, limitMs: Infinity }
+  const terms = { role: log.control.roles.get('ledger') as Role, fence: index(3), mayWait: false, limitMs: Infinity }
   const kills: string[] = []
   let nowMs = 0
   const consumers = new RoleConsumers({ ...node, events: log, appliedIndex: log.applied } as never, {

@@ -7,7 +7,7 @@ function watching (limitMs = Infinity) {
   let second = 0
   function pass (seconds: number, sampleAt: (second: number) => Partial<ProgressSample> = () => ({})) {
     for (const end = second + seconds; second < end; second++)
-      watch.observe(second * 1_000, { phase: 'working', step: 1, degraded: false, ...sampleAt(second) })
+      watch.observe(second * 1_000, { phase: 'working', step: 1, mayWait: false, ...sampleAt(second) })
     return [watch.problem, watch.isOverdue, watch.failure]
   }
   return { watch, pass }
@@ -33,7 +33,7 @@ t.test('the problem outlasts the restart at the limit, until a call ends', async
 
 t.test('long work, idleness, sleep and the lack of a quorum are no faults', async t => {
   t.strictSame(watching(120_000).pass(3_600, second => ({ step: Math.floor(second / 59) })), FINE)
-  const samples = [{ step: null }, { phase: 'asleep' }, { degraded: true }, { degraded: true, phase: 'idle' }] as const
+  const samples = [{ step: null }, { phase: 'asleep' }, { mayWait: true }, { mayWait: true, phase: 'idle' }] as const
   for (const sample of samples) t.strictSame(watching(120_000).pass(3_600, () => sample), FINE)
 })
 

@@ -7,9 +7,10 @@ import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { buildSync } from 'esbuild'
 import t from 'tap'
 import { expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { BUGS, plant } from './planted-bugs.ts'
+import { BUGS, type Bug, plant } from './planted-bugs.ts'
 
 /** Stands in for `npm install` in the role's directory. */
 const SDK = fileURLToPath(new URL('../../packages/sdk/role/dist/provide-sdk.js', import.meta.url))
@@ -41,7 +42,7 @@ for (const bug of BUGS) {
   t.test(`role test locates the bug of a role that ${bug.name}`, async t => {
     const { code, stdout } = await run(['role', 'test', directory], undefined, { env: { WITH_SERVER: '1' } })
     t.equal(code, 10)
-    for (const wanted of [line, bug.says, /index\.test\.ts +0 +failed +it works: /]) t.match(stdout, wanted)
+    for (const wanted of [line, bug.says, /index\.test\.ts +0 +failed +.*it works/]) t.match(stdout, wanted)
     t.notMatch(stdout, /did not end/)
   })
 
@@ -54,13 +55,22 @@ for (const bug of BUGS) {
   })
 }
 
+t.test('the stack of a compiled role names its source', async t => {
+  const [bug] = BUGS as readonly [Bug]
+  const { directory, line } = await plant(bug, join(fleet.directory, 'sources'))
+  const outdir = join(fleet.directory, 'compiled')
+  const entryPoints = [join(directory, 'index.ts')]
+  buildSync({ entryPoints, outdir, outExtension: { '.js': '.mjs' }, sourcemap: true, minify: true })
+  t.match((await run(['role', 'test', outdir])).stdout, line)
+})
+
 t.test('role logs locates a logged error, an interval, a refused write and an ask', async t => {
   const path = join(fleet.directory, 'others.ts')
   writeFileSync(path, `import { defineRole } from '@hivemind/role'
-    import * as z from 'zod'
+    import * as z from 'zod'; const LONG = 'y'.repeat(5_000)
     export const role = defineRole({
       name: 'others', version: '1.0.0', holders: 'every', config: z.object({}), select: () => null,
-      reconcile (_, { log }) { log('error', 'x', { error: new Error('logged'), id: 7 }); log('info', 'y'.repeat(5_000)) },
+      reconcile (_, { log }) { log('error', 'x', { error: new Error('logged'), id: 7 }); log('info', LONG) },
       every: { write: { ms: 200, async run ({ resources }) { await resources.create('undeclared', 'one', {}) } } },
       asks: { crash: { about: 'crashes', reads: true, input: z.object({}), answer: input => input.no.field } }
     })`)

@@ -1,0 +1,112 @@
+/** What `role dev` prints: how to reach its cluster, each load, and the log of the role. With JSON, a line for each. */
+import { type ErrorDetails, shellWord } from '@hivemind/base'
+import type { Context } from '@hivemind/command'
+import { formatDuration, printable, type Result } from '@hivemind/command/output'
+import { roleMessageLines } from '@hivemind/command/roles'
+import { programIn, suggestionsText } from '../cluster/status.ts'
+import type { Notice } from './dev-agent.ts'
+import type { Loaded } from './reloader.ts'
+
+/** The name under which the agent logs the process that reads a manifest. The role's own process prints the same. */
+const MANIFEST_READER = 'described'
+
+export class Display {
+  readonly #context: Context
+  /** The program with the option that selects this cluster. A variable would yield to the user's context. */
+  #program = 'hivemind'
+  /** The load that has not reconciled yet, or has failed since. */
+  #awaited: { readonly loaded: Loaded, readonly sinceMs: number | null } | null = null
+  #loaded: Loaded | null = null
+  /** The last revision of each role that has reconciled, which the agent may tell before it answers the load. */
+  readonly #reconciled = new Map<string, number>()
+  readonly #reports = new Map<string, string>()
+
+  constructor (context: Context) { this.#context = context }
+
+  started (dataDir: string, inspectorPort: number | null): void {
+    const program = `${programIn(this.#context.io.env)} --data-dir ${shellWord(dataDir)}`
+    const inspector = inspectorPort === null ? null : `127.0.0.1:${inspectorPort}`
+    this.#program = program
+    const text = [
+      '',
+      suggestionsText([
+        [`${program} role list`, 'this option sends any command to this cluster'],
+        [`${program} ui --write`, 'see and change it in a browser']
+      ]),
+      '',
+      ...inspector === null ? [] : [`Attach a debugger to ${inspector}. Hangs and stalls are not detected.`],
+      'Each save reloads the role. Ctrl-C deletes the cluster.\n'
+    ]
+    this.#show({ kind: 'RoleDevStarted', item: { dataDir, inspector }, text: () => text.join('\n') })
+  }
+
+  saved (files: readonly string[]): void {
+    const more = files.length > 1 ? ` and ${files.length - 1} more` : ''
+    this.#context.progress.hint(`${printable(files[0] ?? '')}${more} changed`)
+  }
+
+  loaded (loaded: Loaded, sinceMs: number): void {
+    for (const key of loaded.unknown)
+      this.#context.progress.print(`warning: ${loaded.name} has no setting ${printable(key)}, so its value is not used`)
+    this.#loaded = loaded
+    this.#awaited = { loaded, sinceMs }
+    this.#reports.clear()
+    this.#showIfReconciled()
+  }
+
+  /** The commands in a hint must not reach the user's real cluster. */
+  refused (error: ErrorDetails): void {
+    const { progress } = this.#context
+    progress.error({ ...error, hint: this.#hintOf(error).replace(/(?<= )hivemind(?= [a-z])/g, () => this.#program) })
+    progress.hint(`waiting for the next save${this.#loaded === null ? '' : '; the last code goes on'}`)
+  }
+
+  #hintOf ({ code, hint }: ErrorDetails): string {
+    if (code === 'HIVE_ROLE_LOAD') return 'Correct the code.'
+    if (code === 'HIVE_KIND_IN_USE') return `Start role dev again for an empty cluster, or keep the resources: ${hint}`
+    if (code !== 'HIVE_ROLE_CONFIG') return hint
+    return this.#loaded === null
+      ? 'Correct the code, or start again with --set KEY=VALUE.'
+      : `Correct the code, or run: hivemind role update ${this.#loaded.name} --set KEY=VALUE`
+  }
+
+  notice (notice: Notice): void {
+    const { role } = notice
+    switch (notice.type) {
+      case 'message': {
+        if (role === MANIFEST_READER) return
+        const text = roleMessageLines(notice.message).map(line => printable(`${role}: ${line}`)).join('\n')
+        return this.#show({ kind: 'RoleMessage', item: { role, ...notice.message }, text: () => text })
+      }
+      case 'report': return this.#showReport(role, notice.text)
+      case 'failed':
+        this.#reconciled.delete(role)
+        if (role === this.#loaded?.name) this.#awaited = { loaded: this.#loaded, sinceMs: null }
+        return
+      case 'reconciled':
+        this.#reconciled.set(role, notice.revision)
+        return this.#showIfReconciled()
+    }
+  }
+
+  #showReport (role: string, report: string): void {
+    if (this.#reports.get(role) === report) return
+    this.#reports.set(role, report)
+    this.#show({ kind: 'RoleReport', item: { role, report }, text: () => printable(`${role}: report: ${report}`) })
+  }
+
+  #showIfReconciled (): void {
+    if (this.#awaited === null) return
+    const { loaded: { name, version, revision }, sinceMs } = this.#awaited
+    if ((this.#reconciled.get(name) ?? 0) < revision) return
+    this.#awaited = null
+    const after = sinceMs === null ? '' : ` after ${formatDuration(performance.now() - sinceMs)}`
+    this.#context.progress.done(`${name} ${version} has reconciled${after}`)
+  }
+
+  #show (result: Result): void {
+    const { output } = this.#context
+    if (output.form === 'table') output.show(result)
+    else output.redraw(result)
+  }
+}
