@@ -6,7 +6,7 @@ import { loadAll } from '../../packages/node/cli/src/program/catalogue.ts'
 const OTHERS: ReadonlySet<string> = new Set([
   // They work on this machine, or on others by ssh.
   'agent', 'completion', 'context', 'help', 'lab', 'setup', 'auth login', 'auth logout', 'backup inspect',
-  'role scaffold', 'role test', 'app check',
+  'role scaffold', 'role test', 'role dev', 'app check',
   // They change something, or run a program.
   'app backup', 'app exec', 'app run', 'backup verify', 'dns resync', 'role ask', 'route replay', 'secret unlock',
   'service register', 'service deregister', 'cp transfer', 'person link', 'vm console', 'vm exec',
