@@ -1,8 +1,10 @@
 import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
 import { isIPv4 } from 'node:net'
+import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { destinationWords, explainExit, quoted } from '../src/machine/ssh.ts'
+import { destinationWords, explainExit, quoted, Ssh } from '../src/machine/ssh.ts'
 import { parseSurvey, SURVEY_SCRIPT } from '../src/machine/survey.ts'
 
 const SURVEY = `clock 100
@@ -58,4 +60,23 @@ t.test('a refusal of sudo or sudo-rs says what the account needs', async t => {
     'sudo: a password is required', 'sh: 1: exec: sudo: not found', 'sudo: interactive authentication is required',
     'sudo-rs: interactive authentication is required', "sudo-rs: I'm sorry ann. I'm afraid I can't do that"
   ]) t.equal(explainExit(1, [line]), `the account must be root, or have sudo without a password (${line})`)
+})
+
+t.test('an account that answers instead of running the script is quoted', async t => {
+  const [folder, path] = [t.testdir(), process.env['PATH']]
+  process.env['PATH'] = `${folder}:${path}`
+  const ssh = new Ssh(new AbortController().signal, false)
+  t.teardown(async () => {
+    await ssh.close()
+    process.env['PATH'] = path
+  })
+  const failsWith = async (script: string, message: RegExp): Promise<void> => {
+    writeFileSync(join(folder, 'ssh'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+    await t.rejects(ssh.run('root@a', 'true'), { message })
+  }
+  await failsWith(`echo 'Please login as the user "ubuntu" rather than the user "root".'; echo; exit 142`,
+    /root@a: the machine accepts only the account ubuntu; name it as ubuntu@HOST/)
+  await failsWith(String.raw`printf 'Welcome\n\033[1mThis account is not available.\r\n'; exit 1`,
+    /the account runs no commands, and answers "This account is not available\." \(exit code 1\)/)
+  await failsWith('echo Welcome; echo hivemind-output-begins; echo no space >&2; exit 1', /root@a: no space/)
 })

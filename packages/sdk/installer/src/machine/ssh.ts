@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
+import { stripVTControlCharacters } from 'node:util'
 import { run } from '@hivemind/system'
 import { failure, refusal } from '../errors.ts'
 
@@ -48,6 +49,10 @@ const COMPLAINTS_MAX = 40
 const EXIT_OF_SSH = 255
 /** The refusals of sudo and of sudo-rs, and that of a shell which finds neither. */
 const SUDO_REFUSAL = /sudo(-rs)?: ((a password|interactive authentication) is required|I'm sorry|not found)/
+/** The forced command that cloud-init gives to the keys of root. */
+const OTHER_ACCOUNT = /Please login as the user "(?!NONE")(\w[\w.-]{0,31})"/
+const ANSWER_BYTES_MAX = 4_096
+const ANSWER_LENGTH_MAX = 200
 /** The path of a socket may have 103 bytes on macOS. Our names take 23 of them, and ssh appends 17 at first. */
 const TMPDIR_BYTES_MAX = 63
 
@@ -58,8 +63,15 @@ export function destinationWords (destination: string): string[] {
   return [...port === undefined ? [] : ['-p', port], '--', user + host]
 }
 
-/** Why a script has failed, from what it, sudo and ssh have written to stderr. */
-export function explainExit (code: number | null, lines: readonly string[]): string {
+const lastLineOf = (text: string): string =>
+  (stripVTControlCharacters(text).trim().split('\n').at(-1) ?? '').replace(/\p{Cc}/gu, '').slice(0, ANSWER_LENGTH_MAX)
+
+/**
+ * Why a script has failed, from what it, sudo and ssh have written to stderr.
+ *
+ * @param answer - what the account has written to stdout instead of running the script, as a forced command does
+ */
+export function explainExit (code: number | null, lines: readonly string[], answer = ''): string {
   const [all, last] = [lines.join('\n'), lines.at(-1) ?? `exit code ${code}`]
   if (all.includes('REMOTE HOST IDENTIFICATION HAS CHANGED') && code === EXIT_OF_SSH)
     return 'its host key differs from the one in your known hosts; find out why before you remove that with ssh-keygen -R'
@@ -68,7 +80,11 @@ export function explainExit (code: number | null, lines: readonly string[]): str
     return `the account must be root, or have sudo without a password (${last})`
   if (last.includes('must have a tty to run sudo'))
     return 'its sudo needs a terminal; add "Defaults:ACCOUNT !requiretty" with visudo, or log in as root'
-  if (code !== EXIT_OF_SSH && code !== null) return last
+  const [, account] = OTHER_ACCOUNT.exec(answer) ?? []
+  if (account !== undefined) return `the machine accepts only the account ${account}; name it as ${account}@HOST`
+  const said = lastLineOf(answer)
+  if (code !== EXIT_OF_SSH && code !== null)
+    return said === '' ? last : `the account runs no commands, and answers "${said}" (${last})`
   return `the ssh connection has failed${lines.length === 0 ? '' : `: ${lines.slice(-3).join('; ')}`}`
 }
 
@@ -107,9 +123,11 @@ export class Ssh {
     const code = await new Promise<number | null>((resolve, reject) => {
       child.on('close', resolve).on('error', ({ message }) => reject(failure(`cannot run ssh: ${message}`)))
     })
-    if (code !== 0) throw failure(`${destination}: ${explainExit(code, complaints)}`)
     const output = Buffer.concat(pieces)
-    if (!output.includes(BEGIN)) throw failure(`${destination}: the account runs no commands`)
+    const hasBegun = output.includes(BEGIN)
+    const answer = hasBegun ? '' : output.subarray(-ANSWER_BYTES_MAX).toString()
+    if (code !== 0) throw failure(`${destination}: ${explainExit(code, complaints, answer)}`)
+    if (!hasBegun) throw failure(`${destination}: the account runs no commands`)
     return output.subarray(output.indexOf(BEGIN) + BEGIN.length + 1)
   }
 
