@@ -8,7 +8,7 @@ import { existsSync, renameSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { receivedFact } from '@hivemind/contracts'
-import { readIfAny, replaceFile, run } from '@hivemind/system'
+import { readIfAny, replaceFile, syncFile } from '@hivemind/system'
 import * as z from 'zod'
 import { withFileLock } from '../os/file-lock.ts'
 import type { DiskPlace } from '../own-driver.ts'
@@ -54,7 +54,9 @@ export class Journal {
     const all = renames.parse(JSON.parse(text))
     for (const { from, to } of all) if (existsSync(from)) renameSync(from, to)
     renamed()
-    await run('sync', [this.#file, ...new Set(all.map(({ to }) => dirname(to)).filter(existsSync))])
+    // Not the program `sync`: that of uutils flushes all disks instead of these, and reports no error.
+    for (const path of [this.#file, ...new Set(all.map(({ to }) => dirname(to)).filter(existsSync))])
+      await syncFile(path)
     await rm(this.#file)
   }
 }
