@@ -10,6 +10,7 @@ const PROFILE = 'hivemind-container'
 const LABELS = 'cat /proc/1/attr/current /proc/self/attr/current'
 /** Debian 13 has profiles without rules that only give a name to runc and BusyBox. */
 const UNCONFINED = /^((unconfined|\w+ \(unconfined\))\n?){2}$/
+const PERMISSIVE = /^(hivemind-container-permissive \(enforce\)\n?){2}$/
 /** Docker's default profile denies these. None changes the machine, since files are only opened. */
 const DENIED = [
   'mount -t tmpfs none /mnt && umount /mnt',
@@ -66,6 +67,6 @@ export const grantRights: Part = async machine => {
   writeFileSync(join(machine.folder, 'rights.env'), `DIGEST=${sha256}\n`)
   await apply(machine, 'rights.yaml', '--env-file', 'rights.env')
   assert.match(await exec(machine, LABELS, 'rights', 'free'), UNCONFINED)
-  assert.match(await exec(machine, `mount -t tmpfs none /tmp; ${LABELS}`, 'rights', 'mounter'), UNCONFINED)
+  assert.match(await exec(machine, `mount -t tmpfs none /tmp; ${LABELS}`, 'rights', 'mounter'), PERMISSIVE)
   await type(machine, 'app remove rights --yes')
 }

@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import { declared, isContainer, type Vm } from '../../shared/vm.ts'
 import { cgroupOf } from '../drivers/container/cgroup-paths.ts'
-import { appArmor, wantsProfile } from '../drivers/container/spec/apparmor.ts'
+import { appArmor, profileOf } from '../drivers/container/spec/apparmor.ts'
 import { holdControllers, maySystemdMoveProcesses, returnProcesses } from '../os/systemd-cgroups.ts'
 
 export const CONFINE_MS = 2_000
@@ -29,7 +29,7 @@ export class Confinement {
   async #prepareNode (containers: readonly Vm[]): Promise<void> {
     if (maySystemdMoveProcesses())
       await holdControllers().catch((error: Error) => this.#fail(`systemd holds no controllers: ${error.message}`))
-    if (!appArmor.isEnabled || !containers.some(({ replica }) => wantsProfile(replica))) return
+    if (!appArmor.isEnabled || containers.every(({ replica }) => profileOf(replica) === undefined)) return
     const failure = await appArmor.load()
     if (failure !== '') this.#fail(`the AppArmor profile cannot be loaded: ${failure}`)
   }

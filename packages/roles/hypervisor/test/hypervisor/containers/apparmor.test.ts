@@ -6,9 +6,10 @@ import { findProgram, run } from '@hivemind/system'
 import t from 'tap'
 import {
   AppArmor,
+  PERMISSIVE_PROFILE,
   PROFILE,
-  profileText,
-  wantsProfile
+  profileOf,
+  profileText
 } from '../../../src/hypervisor/drivers/container/spec/apparmor.ts'
 
 const skip = findProgram('apparmor_parser') === undefined && 'needs apparmor_parser'
@@ -18,15 +19,32 @@ t.test('the parser compiles the profile', { skip }, async t => {
     await t.resolves(run('apparmor_parser', ['--skip-kernel-load', '--skip-cache'], { input: profileText(hasAbi) }))
 })
 
-t.test('old revisions and services with extra rights get no profile', async t => {
-  const usual = { application: 'shop', service: 'web', revision: 'r', image: '0'.repeat(64), appArmor: true }
-  const wants = (fields: object): boolean => wantsProfile(replicaFields.parse({ ...usual, ...fields }))
-  t.ok(wantsProfile(undefined))
-  t.ok(wants({ runtime: { noNewPrivileges: true }, rights: { capAdd: [] } }))
-  t.same([
-    { appArmor: undefined }, { rights: { privileged: true } }, { rights: { capAdd: ['SYS_ADMIN'] } },
-    ...['noAppArmor', 'unconfined', 'hostNetwork'].map(option => ({ runtime: { [option]: true } }))
-  ].filter(wants), [])
+const USUAL = { application: 'shop', service: 'web', revision: 'r', image: '0'.repeat(64), appArmor: true }
+const profilesOf = (...all: readonly object[]) =>
+  [...new Set(all.map(fields => profileOf(replicaFields.parse({ ...USUAL, ...fields }))))]
+
+t.test('a container without extra rights gets the usual profile', async t => {
+  t.equal(profileOf(undefined), PROFILE)
+  t.strictSame(profilesOf({ runtime: { noNewPrivileges: true }, rights: { capAdd: [] } }), [PROFILE])
+})
+
+t.test('a service with extra rights gets the profile that allows everything', async t => {
+  t.strictSame(
+    profilesOf(
+      { rights: { capAdd: ['SYS_ADMIN'] } },
+      { rights: { hostPaths: [{ source: '/srv', path: '/srv', readOnly: true }] } },
+      { runtime: { unconfined: true } },
+      { runtime: { hostNetwork: true } }
+    ),
+    [PERMISSIVE_PROFILE]
+  )
+})
+
+t.test('old revisions, privileged services and those that ask for it get no profile', async t => {
+  t.strictSame(
+    profilesOf({ appArmor: undefined }, { rights: { privileged: true } }, { runtime: { noAppArmor: true } }),
+    [undefined]
+  )
 })
 
 t.test('the profile is loaded once, and again when the kernel has lost it', async t => {
@@ -48,10 +66,14 @@ t.test('the profile is loaded once, and again when the kernel has lost it', asyn
 
   install('echo Permission denied >&2; exit 1')
   t.equal(await node.load(), 'apparmor_parser exited with 1: Permission denied')
-  install(`echo '${PROFILE} (enforce)' >> '${profiles}'`)
+  install(`echo '${PROFILE} (enforce)' > '${profiles}'`)
+  t.match(await node.load(), 'the kernel does not list the profile')
+  writeFileSync(profiles, '')
+  const listed = `${PROFILE} (enforce)\n${PERMISSIVE_PROFILE} (enforce)\n`
+  install(`printf '${listed}' >> '${profiles}'`)
   for (const moment of ['at first', 'after a teardown']) {
     t.same([...await Promise.all([node.load(), node.load()]), await node.load()], ['', '', ''])
-    t.equal(readFileSync(profiles, 'utf8'), `${PROFILE} (enforce)\n`, moment)
+    t.equal(readFileSync(profiles, 'utf8'), listed, moment)
     writeFileSync(profiles, '')
   }
   t.same([1, 2, 3].map(pid => node.isUnconfined(pid)), [true, false, false])

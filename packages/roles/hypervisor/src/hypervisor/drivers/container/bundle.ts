@@ -25,7 +25,7 @@ import { findNamespace, ownedGroup } from './network/namespace.ts'
 import { findTini, hasSeccomp, openFilesMax } from './node-check.ts'
 import { bundleOf, directoryInside, existsInside, pathInside, readInside } from './paths.ts'
 import { type Supervision, supervision } from './run-record.ts'
-import { appArmor, PROFILE, wantsProfile } from './spec/apparmor.ts'
+import { appArmor, profileOf } from './spec/apparmor.ts'
 import { findRights } from './spec/rights.ts'
 import { commandOf, configText, runtimeConfig } from './spec/runtime-config.ts'
 import { findSystemdGroup, isInit, SYSTEM_INIT, SYSTEMD_STOP_SIGNAL } from './spec/systemd.ts'
@@ -50,14 +50,15 @@ export async function writeBundle (guest: Guest): Promise<void> {
   const [program] = commandOf({ vm, image, init })
   const systemdGroup = findSystemdGroup(files, program, cgroupOf(guest))
   const isConfined = runtime?.unconfined !== true || vm.replica?.isClone === true
-  const profileFailure = appArmor.isEnabled && wantsProfile(vm.replica) ? await appArmor.load() : undefined
+  const profile = appArmor.isEnabled ? profileOf(vm.replica) : undefined
+  const profileFailure = profile !== undefined ? await appArmor.load() : undefined
   const config = runtimeConfig({
     vm: { ...vm, environment: { ...vm.environment, ...secret?.environment } }, image, files,
     ...await writeEtc(guest, network), network, tini, idle, ids: idsOf(guest, mounted),
     init, systemdGroup, cgroup: cgroupOf(guest), filesMax: openFilesMax(),
     rights: vm.replica?.isClone === true ? await cloneRights(guest, mounted) : findRights(vm.replica),
     binds: [...await mountVolumes(guest, files), ...await mountProject(guest, mounted), ...secret?.binds ?? []],
-    profile: profileFailure === '' ? PROFILE : undefined,
+    profile: profileFailure === '' ? profile : undefined,
     hasDiskLimit: sizeOf(vm) > 0, seccomp: isConfined && await hasSeccomp() ? process.arch : null
   })
   const project = mounted.isCopy || guest.filesImage === undefined ? [] : await lowerOf(guest, guest.filesImage)

@@ -1,8 +1,8 @@
 /**
- * The AppArmor profile of containers, which permits what Docker's default profile does. See apparmor.d(5).
+ * The AppArmor profiles of containers. The usual one permits what Docker's default profile does. See apparmor.d(5).
  *
- * It also shields them from the profiles of their node. Those attach by path, so the node's rules for /usr/sbin/named
- * would otherwise apply to that program in every container.
+ * A profile also shields a container from the profiles of its node. Those attach by path, so the node's rules for
+ * /usr/sbin/named would otherwise apply to that program in every container.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import type { ReplicaFields } from '@hivemind/contracts'
@@ -10,6 +10,8 @@ import { findProgram, run } from '@hivemind/system'
 import { hasExtraRights } from './rights.ts'
 
 export const PROFILE = 'hivemind-container'
+/** It only shields. The usual profile would take away what an admin has granted, such as the right to mount. */
+export const PERMISSIVE_PROFILE = `${PROFILE}-permissive`
 
 /** Under no_new_privs, and on some kernels of Ubuntu, a process keeps its earlier label in a stack with ours. */
 const PEERS = `"{,*//&}${PROFILE}{,//&*}"`
@@ -42,11 +44,33 @@ profile ${PROFILE} flags=(attach_disconnected, mediate_deleted) {
   deny /proc/{kcore,sysrq-trigger} rlkx,
   deny /sys/{devices/virtual/powercap,firmware,kernel/security}/** r,
 }
+
+profile ${PERMISSIVE_PROFILE} flags=(attach_disconnected, mediate_deleted) {
+  file,
+  capability,
+  network,
+  unix,
+  dbus,
+  mount,
+  remount,
+  umount,
+  pivot_root,
+  signal,
+  ptrace,
+  change_profile,
+}
 `
 
-/** A container of `vm define` has neither revisions nor extra rights. */
-export const wantsProfile = (replica: ReplicaFields | undefined): boolean =>
-  replica === undefined || (replica.appArmor === true && !hasExtraRights(replica))
+/**
+ * As under Docker, `privileged` and `apparmor:unconfined` leave a container without a profile. A container of
+ * `vm define` has neither revisions nor extra rights.
+ */
+export function profileOf (replica: ReplicaFields | undefined): string | undefined {
+  if (replica === undefined) return PROFILE
+  const { appArmor, rights, runtime } = replica
+  if (appArmor !== true || rights?.privileged === true || runtime?.noAppArmor === true) return undefined
+  return hasExtraRights(replica) ? PERMISSIVE_PROFILE : PROFILE
+}
 
 const PROFILES = 'sys/kernel/security/apparmor/profiles'
 
@@ -86,7 +110,10 @@ export class AppArmor {
     this.#isCurrent = true
   }
 
-  #isLoaded (): boolean { return this.#read(PROFILES).split('\n').some(line => line.startsWith(`${PROFILE} (`)) }
+  #isLoaded (): boolean {
+    const lines = this.#read(PROFILES).split('\n')
+    return [PROFILE, PERMISSIVE_PROFILE].every(name => lines.some(line => line.startsWith(`${name} (`)))
+  }
 
   #read (path: string): string {
     try { return readFileSync(`${this.#root}/${path}`, 'utf8') } catch { return '' }
