@@ -80,6 +80,17 @@ export const isFrozen = (group: string): boolean => isVersion2()
   ? /^frozen 1/m.test(read(group, 'cgroup.events'))
   : readOrEmpty(join(CGROUPS, 'freezer', group, 'freezer.state')) === 'FROZEN\n'
 
+/** The file that thaws a group, also one that is still freezing, and the text to write to it. */
+export const thawingOf = (group: string): readonly [file: string, text: string] => isVersion2()
+  ? [join(CGROUPS, group, 'cgroup.freeze'), '0']
+  : [join(CGROUPS, 'freezer', group, 'freezer.state'), 'THAWED']
+
+/** A group that has ended needs nothing. */
+export function thaw (group: string): void {
+  const [file, text] = thawingOf(group)
+  try { writeFileSync(file, text, { flag: 'r+' }) } catch (error) { if (existsSync(file)) throw error }
+}
+
 export const processesOf = (group: string): readonly number[] =>
   read(group, 'cgroup.procs').split('\n').map(Number).filter(pid => pid > 0)
 

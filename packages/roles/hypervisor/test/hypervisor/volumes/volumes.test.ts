@@ -219,6 +219,18 @@ t.test('a pause ends after its time, whatever this process does', async t => {
   await t.rejects(whilePaused([guest], work, 0.05), /went on while its files were copied/)
 })
 
+t.test('a container runs on when runc gives up on its pause, and can no longer tell its state', async t => {
+  const guest = await makeContainer('stalled')
+  await begin(guest, 'sleep 600')
+  const [folder, path] = [t.testdir(), process.env['PATH']]
+  const stalled = `case "$*" in *pause*) PATH='${path}' runc "$@";; esac; echo timeout of 10s reached >&2; exit 1`
+  writeFileSync(join(folder, 'runc'), `#!/bin/sh\n${stalled}\n`, { mode: 0o755 })
+  process.env['PATH'] = `${folder}:${path}`
+  await t.rejects(whilePaused([guest], async () => {}), /cannot be paused: timeout of 10s reached/)
+  process.env['PATH'] = path
+  t.match(await findContainer(guest), { status: 'running' })
+})
+
 t.test('a container that an export has left paused is resumed by the next status check', async t => {
   const guest = await makeContainer('paused')
   await begin(guest, 'sleep 600')

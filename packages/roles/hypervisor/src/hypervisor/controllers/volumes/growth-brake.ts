@@ -21,12 +21,17 @@ function freeMiBAt (point: string): number {
 
 /** The step never waits for a pause, nor one pause for another, because the worker of a container may be busy. */
 export async function brakeDuring (
-  step: Promise<void>, points: readonly string[], users: readonly VolumeUser[]
+  step: Promise<void>, points: readonly string[], users: readonly VolumeUser[], warn: (message: string) => void
 ): Promise<void> {
   const freeMiB = (): number => Math.min(...points.map(freeMiBAt))
   const limitMiB = Math.min(BRAKING_MIB, freeMiB() * SLOW_SHARE)
   const ended = step.then(() => true)
   while (freeMiB() >= limitMiB) if (await Promise.race([ended, delay(POLL_MS, false)])) return
-  for (const user of users) pauseUsers([user], PAUSE_SECONDS, async () => await step).catch(() => {})
+  // The caller reports a step that fails.
+  const awaitStep = async (): Promise<void> => await step.catch(() => {})
+  for (const user of users) {
+    pauseUsers([user], PAUSE_SECONDS, awaitStep)
+      .catch((error: Error) => warn(`${user.vm.name} may fill its disk before that has grown: ${error.message}`))
+  }
   await ended
 }

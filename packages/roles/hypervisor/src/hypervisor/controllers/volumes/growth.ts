@@ -194,7 +194,7 @@ export class GrowthWatch {
       await brakeDuring(step, disk.points, disk.users.flatMap(vm => {
         const worker = this.#guests.get(vm.id)
         return worker === undefined ? [] : { vm, worker }
-      }))
+      }), message => this.#node.log('warn', message))
       return NO_PAUSE
     } catch (error) {
       return retry(error instanceof DisksBusyError ? '' : (error as Error).message)

@@ -168,7 +168,7 @@ async function shutdown (place: GuestPlace): Promise<void> {
 
 /** This also unmounts a container that has ended, so that its files and volumes can be copied. */
 async function status (place: GuestPlace): Promise<Process> {
-  await endPause(place)
+  endPause(place)
   const found = await findProcess(place)
   if (found.process === 'none' && mayBeMounted(place)) await unmount(place)
   const isRunning = found.process === 'running'

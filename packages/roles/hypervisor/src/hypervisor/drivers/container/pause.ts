@@ -1,14 +1,21 @@
 /** Pauses containers, so that their files can be copied as they are at one moment. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { thaw, thawingOf } from '../../os/cgroups.ts'
 import { type Holder, startHolder } from '../../os/holder.ts'
 import type { GuestPlace } from '../../own-driver.ts'
+import { cgroupOf } from './cgroup-paths.ts'
 import { bundleOf, containerIdOf } from './paths.ts'
-import { findContainer, resumeContainer, runcOptions } from './runtime.ts'
+import { runcOptions } from './runtime.ts'
 
-/** The script exits with 0 only if the container stayed paused until the script's input ended. */
-const PAUSER = `seconds=$1; id=$2; shift 2
-runc "$@" pause "$id" || exit
+/**
+ * The script exits with 0 only if the container stayed paused until the script's input ended.
+ *
+ * A process that waits for a stalled disk does not freeze. Under version 2 of control groups runc then gives up, leaves
+ * the other processes frozen, and fails to resume them for the same reason. So the script thaws the group itself.
+ */
+const PAUSER = `seconds=$1; id=$2; freezer=$3; thawed=$4; shift 4
+runc "$@" pause "$id" || { [ ! -e "$freezer" ] || echo "$thawed" > "$freezer"; exit 1; }
 echo paused
 timeout --foreground --signal=KILL "$seconds" cat
 held=$?
@@ -31,7 +38,8 @@ export type PausedWork = (resume: () => Promise<void>) => Promise<void>
 export async function whilePaused (places: readonly GuestPlace[], work: PausedWork, seconds = 0): Promise<void> {
   for (const place of places) writeFileSync(markOf(place), '')
   const pausers: readonly Holder[] = places.map(place => startHolder(
-    PAUSER, [String(seconds), containerIdOf(place), ...runcOptions(place)], `${place.vm.name} cannot be paused`))
+    PAUSER, [String(seconds), containerIdOf(place), ...thawingOf(cgroupOf(place)), ...runcOptions(place)],
+    `${place.vm.name} cannot be paused`))
   const release = async (): Promise<readonly boolean[]> => await Promise.all(pausers.map(one => one.release()))
   const resume = async (): Promise<void> => {
     const early = places[(await release()).indexOf(false)]
@@ -43,12 +51,12 @@ export async function whilePaused (places: readonly GuestPlace[], work: PausedWo
     await resume()
   } finally {
     await release()
-    await Promise.all(places.map(endPause))
+    for (const place of places) endPause(place)
   }
 }
 
-export async function endPause (place: GuestPlace): Promise<void> {
+export function endPause (place: GuestPlace): void {
   if (!isPausedByRole(place)) return
-  if ((await findContainer(place))?.status === 'paused') await resumeContainer(place)
+  thaw(cgroupOf(place))
   rmSync(markOf(place), { force: true })
 }

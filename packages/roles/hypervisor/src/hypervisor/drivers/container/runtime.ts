@@ -133,8 +133,6 @@ export function expectStarted (place: Place): void {
   if (pid === 0 || isBeforeExec(pid)) throw new Error('the container has not started; try again')
 }
 
-export const resumeContainer = async (place: Place): Promise<unknown> => await runc(place, ['resume'])
-
 export interface ContainerState { readonly status: 'created' | 'running' | 'paused' | 'stopped', readonly pid: number }
 const state = z.object({ status: z.enum(['created', 'running', 'paused', 'stopped']), pid: z.int().default(0) })
 
