@@ -3,10 +3,10 @@ import { isStream, ROUTE, SHADOW } from '@hivemind/contracts'
 import type { ResourceRow, ResourceVerdict, ResourceWrite } from '@hivemind/role'
 import { supportsAdminTargets } from './compat.ts'
 import type { Config } from './config.ts'
-import type { TargetGuard } from './instances/target-guard.ts'
+import type { GuardedView, TargetGuard } from './instances/target-guard.ts'
 import { pathProblem, permissionProblem } from './routes/permissions.ts'
 import { filedUsersProblem, withAdminRules } from './routes/protection.ts'
-import { type Route, readRoute } from './routes/route.ts'
+import { type Route, readRoute, validRoute } from './routes/route.ts'
 import { addedServers, guardedChanges, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
 import { readShadow, targetsOf } from './selection/shadows.ts'
 import type { View } from './view.ts'
@@ -18,11 +18,13 @@ const KEPT_FIELDS = ['adminRules', 'adminTargets', 'inheritedTargets']
  * Only the targets that an admin's write adds become `adminTargets`, because an operator may have written the others.
  */
 export function checkResource (
-  row: ResourceRow, view: Pick<View, 'routes' | 'targetRule' | 'canMarkRules'>, config: Config,
+  row: ResourceRow, view: GuardedView & Pick<View, 'canMarkRules'>, config: Config,
   { isAdmin, isRemoval, before = {} }: ResourceWrite, guard: Pick<TargetGuard, 'changeProblem' | 'shieldProblem'>
 ): ResourceVerdict {
   if (row.kind !== ROUTE.name && row.kind !== SHADOW.name) return null
-  if (isRemoval === true) return isAdmin === true ? null : guard.shieldProblem(row, undefined, view)
+  const stored = row.kind === ROUTE.name ? validRoute({ ...row, definition: before }) : undefined
+  if (isRemoval === true)
+    return isAdmin === true ? null : guard.shieldProblem({ row, before: stored, after: undefined }, view)
   const { targetRule } = view
   const kept = Object.entries(before).filter(([field]) => KEPT_FIELDS.includes(field))
   const definition = { ...Object.fromEntries(kept), ...row.definition }
@@ -33,7 +35,7 @@ export function checkResource (
     'host' in after ? pathProblem(after, config) ?? permissionProblem(after, config) ?? filedUsersProblem(row) : null
   if (problem !== null) return problem
   const present = typeof earlier === 'string' ? undefined : earlier
-  const shieldProblem = 'host' in after ? guard.shieldProblem(row, after, view) : null
+  const shieldProblem = 'host' in after ? guard.shieldProblem({ row, before: stored, after }, view) : null
   const refusal = isAdmin === true ? null : guard.changeProblem(after, present, targetRule) ?? shieldProblem
   if (refusal !== null) return refusal
   const mayChoose = isAdmin === true && supportsAdminTargets(targetRule) && !('host' in after && isStream(after))

@@ -4,7 +4,7 @@
  */
 
 import {
-  ADDRESS, APPLICATION_TAG, adminNetworksIn, matchText, pickFields, publishersOf, ROUTE, ROUTE_KEY_PREFIX,
+  ADDRESS, APPLICATION_TAG, adminNetworksIn, matchText, pickFields, publishersOf, ROUTE,
   ROUTES, readRows, SERVICE_TAG, SOLE_WRITER_TAG
 } from '@hivemind/contracts'
 import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
@@ -94,6 +94,8 @@ export interface View extends Certificates {
   /** Whether this node is behind NAT, so that only the clients in its own network reach it. */
   readonly isBehindNat: boolean
   readonly separatedOffers: readonly SeparatedOffer[]
+  /** Readable routes that are left out, such as those whose host and path another route has. */
+  readonly unserved: readonly Route[]
   /** Routes without the unique key of their host and path, if this node is the one that claims it. */
   readonly unclaimed: readonly string[]
   readonly shadows: readonly SelectedShadow[]
@@ -109,7 +111,7 @@ export interface View extends Certificates {
 export type ProxyContext = Context<Config, View>
 
 export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pick<Config, 'tcpPermitted'>): View {
-  const { routes, invalid, closed, unclaimed } = selectRoutes(state, config)
+  const { routes, invalid, closed, unserved, unclaimed } = selectRoutes(state, config)
   const targetRule = {
     permitted: config.tcpPermitted,
     networks: adminNetworksIn(state.resources),
@@ -121,8 +123,8 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
   const legacyIds = legacyBalancerIds(state)
   const agents = selectAgents(state)
   return {
-    routes, invalid, closed, ...selectPools(state, routes, offers), agents, scaled: scaledServices(state, offers),
-    ...selectCertificates(state.resources), isCpuWatched: isCpuWatched(state),
+    routes, invalid, closed, unserved, ...selectPools(state, routes, offers), agents,
+    scaled: scaledServices(state, offers), ...selectCertificates(state.resources), isCpuWatched: isCpuWatched(state),
     grouped: state.resources.filter(({ kind, definition }) => kind === ROUTE.name && 'groups' in definition)
       .map(({ id, version }) => ({ id, version })),
     applications: Object.fromEntries(state.resources.flatMap(({ id, kind, tags }) => {
@@ -279,38 +281,46 @@ function readRow (row: Row): Route | string {
   return route
 }
 
-interface SelectedRoutes extends Pick<View, 'routes' | 'invalid' | 'closed' | 'unclaimed'> {}
+interface SelectedRoutes extends Pick<View, 'routes' | 'invalid' | 'closed' | 'unserved' | 'unclaimed'> {}
 
 /** Of several routes for the same requests, the one that holds their unique key is used. */
 function selectRoutes ({ resources }: Pick<RoleState, 'resources'>, config: LocalPaths): SelectedRoutes {
   const invalid: InvalidRoute[] = []
+  const unserved: Route[] = []
   const unclaimed: string[] = []
   const [routes, closed] = [new Map<string, Route>(), new Map<string, Route>()]
-  for (const row of resources.filter(({ kind }) => kind === ROUTE.name).sort(byKeyAndName)) {
+  const rows = resources.filter(({ kind }) => kind === ROUTE.name).sort((one, other) => one.name < other.name ? -1 : 1)
+  const { holders = [], others = [] } = Object.groupBy(rows, row => holdsKey(row) ? 'holders' : 'others')
+  for (const row of [...holders, ...others]) {
     const shown = { id: row.id, name: row.name, ...definitionText(row.definition) }
     const route = readRow(row)
     const problem = typeof route === 'string' ? route : pathProblem(route, config)
     if (typeof route === 'string' || problem !== null) {
       invalid.push({ ...shown, reason: problem ?? '' })
+      if (typeof route !== 'string') unserved.push(route)
       for (const one of placeholderForInvalid(row.id, row.name, row.definition)) closed.set(matchText(one), one)
       continue
     }
     const match = matchText(route)
     const other = routes.get(match)
-    if (other !== undefined) invalid.push({ ...shown, reason: `route ${other.name} has ${match} already` })
-    else {
+    if (other !== undefined) {
+      invalid.push({ ...shown, reason: `route ${other.name} has ${match} already` })
+      unserved.push(route)
+    } else {
       routes.set(match, route)
-      if (!row.keys.includes(uniqueKeyOf(route))) unclaimed.push(row.id)
+      if (!holdsKey(row)) unclaimed.push(row.id)
     }
   }
   const sorted = [...routes].sort(([one], [other]) => one < other ? -1 : 1)
   for (const match of routes.keys()) closed.delete(match)
-  return { routes: inheritGroups(sorted.map(([, route]) => route)), invalid, closed: [...closed.values()], unclaimed }
+  return {
+    routes: inheritGroups(sorted.map(([, route]) => route)), invalid, closed: [...closed.values()], unserved, unclaimed
+  }
 }
 
 type Row = RoleState['resources'][number]
 
-function byKeyAndName (one: Row, other: Row): number {
-  const hasKey = ({ keys }: Row): number => keys.some(key => key.startsWith(ROUTE_KEY_PREFIX)) ? 0 : 1
-  return hasKey(one) - hasKey(other) || (one.name < other.name ? -1 : 1)
+function holdsKey (row: Row): boolean {
+  const route = readRow(row)
+  return typeof route !== 'string' && row.keys.includes(uniqueKeyOf(route))
 }

@@ -23,7 +23,7 @@ import {
   entryOf, laxerRouteNotes, resetDefinition, returningLine, withAdminRules, withAllowOwner, withFiledRules,
   withInheritedAccess, withKeptRules
 } from '../routes/protection.ts'
-import { definitionText, type Route, readRoute, settings } from '../routes/route.ts'
+import { definitionText, type Route, readRoute, settings, validRoute } from '../routes/route.ts'
 import { addedServers, withChosenTargets } from '../routes/target-rule.ts'
 import { checkUsers } from '../secrets/user-files.ts'
 import { natNotes } from '../selection/nat.ts'
@@ -93,11 +93,11 @@ function revised (
 function changedBy (row: ResourceRow, fields: Definition, { guard }: WebProxy, context: RouteContext): Definition {
   const before = row.definition
   const definition = revised(row, withKeptRules(fields, before), context)
-  const [after, present] = [definition, withoutTurnedOff(before)]
-    .map(one => readRoute({ ...row, definition: one })).map(one => typeof one === 'string' ? undefined : one)
+  const [after, present] = [definition, withoutTurnedOff(before)].map(one => validRoute({ ...row, definition: one }))
   if (after === undefined || context.caller.isAdmin) return definition
   const { view } = context
-  const problem = guard.changeProblem(after, present, view.targetRule) ?? guard.shieldProblem(row, after, view)
+  const problem =
+    guard.changeProblem(after, present, view.targetRule) ?? guard.shieldProblem({ row, before: present, after }, view)
   if (problem !== null) throw new Error(problem)
   return definition
 }
@@ -215,7 +215,8 @@ function writes (proxy: WebProxy): RouteAsks {
     'route-remove': defineAsk(z.strictObject({ route }), async ({ route: text }, context) => {
       const row = await findRow(text, context)
       await context.refresh()
-      const problem = context.caller.isAdmin ? null : proxy.guard.shieldProblem(row, undefined, context.view)
+      const removal = { row, before: validRoute(row), after: undefined }
+      const problem = context.caller.isAdmin ? null : proxy.guard.shieldProblem(removal, context.view)
       if (problem !== null) throw new Error(problem)
       if (resetDefinition(row) === undefined) {
         await context.resources.remove(row)

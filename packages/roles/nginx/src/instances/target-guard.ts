@@ -8,6 +8,7 @@ import type { Endpoint } from '@hivemind/system'
 import { isAdminsRoute, supportsAdminTargets, TargetRuleMigration } from '../compat.ts'
 import { problem } from '../problem-types/index.ts'
 import type { Pools } from '../routes/instance.ts'
+import { uniqueKeyOf } from '../routes/match.ts'
 import { isDeployed, shields } from '../routes/protection.ts'
 import type { Route } from '../routes/route.ts'
 import {
@@ -27,6 +28,32 @@ interface Closed {
   readonly endpoint: Endpoint
   readonly why: string
   readonly isServed: boolean
+}
+
+export interface RouteWrite {
+  /** With the name, tags and keys that it gets. */
+  readonly row: ResourceRow
+  /** As it is stored; undefined for a new route. */
+  readonly before: Route | undefined
+  /** Undefined for a removal. */
+  readonly after: Route | undefined
+}
+
+export type GuardedView = Pick<View, 'routes' | 'unserved' | 'targetRule'>
+
+/** The stored route, unless the write only tunes it. */
+function changedRoute ({ row, before, after }: RouteWrite, routes: readonly Route[]): readonly Route[] {
+  if (before === undefined || isDeployed(row)) return []
+  // With the tag of an application, the deployer would remove the route. Without its key, a twin could displace it.
+  const stays = after !== undefined && row.tags[APPLICATION_TAG] === undefined && row.keys.includes(uniqueKeyOf(before))
+  const isRenamed = routes.some(({ id, name }) => id === row.id && name !== row.name)
+  return stays && !isRenamed && guardedChanges(after, before).length === 0 ? [] : [before]
+}
+
+/** The routes whose host and path a new or moved route takes. */
+function displacedRoutes ({ row, before, after }: RouteWrite, routes: readonly Route[]): readonly Route[] {
+  if (after === undefined || (before !== undefined && matchText(before) === matchText(after))) return []
+  return routes.filter(route => route.id !== row.id && matchText(route) === matchText(after))
 }
 
 export class TargetGuard {
@@ -52,23 +79,21 @@ export class TargetGuard {
   }
 
   /**
-   * Why an operator must not change or remove a route; null if that is allowed. An admin's route that shields a path
-   * of a closed target stays as it is, wherever it leads itself. Operators may take back the rules that they have set.
-   *
-   * @param row - with the tags that it gets
-   * @param after - undefined for a removal
+   * Why an operator must not write or remove a route; null if that is allowed. An admin's route that shields a path of
+   * a closed target stays as it is, wherever it leads itself, and no other route takes its place. Operators may take
+   * back the rules that they have set.
    */
-  shieldProblem (row: ResourceRow, after: Route | undefined, view: Pick<View, 'routes' | 'targetRule'>): string | null {
-    const before = view.routes.find(({ id }) => id === row.id)
-    if (before === undefined || isDeployed(row) || !isAdminsRoute(before)) return null
-    // With the tag of an application, the deployer would remove the route.
-    const stays = after !== undefined && row.tags[APPLICATION_TAG] === undefined
-    if (stays && guardedChanges(after, before).length === 0) return null
-    for (const general of view.routes) {
-      const why = this.#whyClosed(general, view.targetRule)
-      if (why === undefined || !shields(before, general)) continue
-      return `only an admin may change or remove ${matchText(before)}, since it protects a path of ` +
-        `${matchText(general)}, whose target ${why}`
+  shieldProblem (write: RouteWrite, view: GuardedView): string | null {
+    // A route that is left out now is served again as soon as its twin is removed.
+    const routes = [...view.routes, ...view.unserved]
+    const touched = [...changedRoute(write, routes), ...displacedRoutes(write, routes)].filter(isAdminsRoute)
+    for (const shield of touched) {
+      for (const general of routes) {
+        const why = this.#whyClosed(general, view.targetRule)
+        if (why === undefined || !shields(shield, general)) continue
+        return `only an admin may change or remove ${matchText(shield)}, since it protects a path of ` +
+          `${matchText(general)}, whose target ${why}`
+      }
     }
     return null
   }

@@ -130,6 +130,12 @@ const isProtected = (definition: Definition): boolean =>
   Object.keys(definition).some(name => name === 'auth' || name === 'allow' || !(name in ROUTE.schema.shape)) ||
   /\bdeny\b/.test(String(definition['directives']))
 
+/** @returns undefined for a row that is no valid route */
+export function validRoute (row: Parameters<typeof readRoute>[0]): Route | undefined {
+  const route = readRoute(row)
+  return typeof route === 'string' ? undefined : route
+}
+
 /**
  * @returns the route that answers 503 in place of an invalid one; none if that is public, or its match cannot be read
  */

@@ -5,11 +5,14 @@ import t from 'tap'
 import { config } from '../../src/config.ts'
 import { role } from '../../src/index.ts'
 import { readRoute } from '../../src/routes/route.ts'
+import { selectView } from '../../src/view.ts'
 
 type Definition = ResourceRow['definition']
 
 const LOCAL = 'http://127.0.0.1:9000'
-const VIEW = { routes: [], targetRule: { permitted: ['tcp://127.0.0.1:9001'], networks: [], behind: null } }
+const VIEW = {
+  routes: [], unserved: [], targetRule: { permitted: ['tcp://127.0.0.1:9001'], networks: [], behind: null }
+}
 const chosen = (target: string): Definition => ({ to: [target], adminTargets: [target] })
 const routeTo = (target: string): Definition =>
   ({ host: 'x.test', path: '/status', auth: 'nginx.staff', allow: ['10.0.0.0/8'], ...chosen(target) })
@@ -54,8 +57,9 @@ t.test('an operator cannot feed the shadow of an admin from another route', asyn
   t.equal(verdictOn(shadow, { percent: 5 }, { kind: 'hivemind-shadow' }), 'accepted')
 })
 
-const rowOf = (name: string, definition: Definition): ResourceRow =>
-  ({ id: name, kind: 'route', name, definition, tags: {}, parent: '', keys: [], version: 1 })
+const keyOf = ({ host, path }: Definition): string => `route-${host}${path}`
+const rowOf = (name: string, definition: Definition, keys = [keyOf(definition)]): ResourceRow =>
+  ({ id: name, kind: 'route', name, definition, tags: {}, parent: '', keys, version: 1 })
 const SITE = { host: 'x.test', path: '/', ...chosen(LOCAL) }
 const SHIELD = { host: 'x.test', path: '/admin', to: ['service:web'], auth: 'nginx.staff', adminRules: true }
 
@@ -91,6 +95,37 @@ t.test('an operator tunes a protecting route, but does not move it, open it or h
     [false, true, true]
   )
   t.ok(isRefused({}, {}, { tags: { 'hivemind-app': 'shop' } }))
+  t.ok(isRefused({}, {}, { name: 'other' }))
+  t.ok(isRefused({}, {}, { keys: ['route-a'] }), 'without its key, another route could take its place')
+})
+
+const TWIN = { host: 'x.test', path: '/admin', to: ['service:none'] }
+
+function isRefusedAmong (resources: readonly ResourceRow[], row: ResourceRow, write: object = {}): boolean {
+  const state = { self: { id: 'a', name: 'a' }, members: [], resources, feeds: [], degraded: false }
+  const settings = config.parse({})
+  const before = resources.find(({ id }) => id === row.id)?.definition
+  const verdict = role.checkResource?.(row, selectView(state, settings), settings, { isAdmin: false, before, ...write })
+  return typeof verdict === 'string'
+}
+
+t.test('a protecting route stays while a twin serves in its place, or in that of the closed route', async t => {
+  const [site, shield] = [rowOf('site', SITE), rowOf('shield', SHIELD)]
+  for (const [what, rows] of Object.entries({
+    'a twin of it': [site, { ...shield, keys: [] }, rowOf('a', TWIN)],
+    'a twin of the closed route': [{ ...site, keys: [] }, shield, rowOf('a', { ...TWIN, path: '/' })],
+    'the view lacks it': [site]
+  })) t.ok(isRefusedAmong(rows, shield, { isRemoval: true, before: SHIELD }), what)
+})
+
+t.test('an operator gives no other route the host and path of a protecting one', async t => {
+  const rows = [rowOf('site', SITE), rowOf('shield', SHIELD), rowOf('mine', { ...TWIN, path: '/mine' })]
+  const twin = rowOf('a', TWIN, ['route-a'])
+  t.ok(isRefusedAmong(rows, twin), 'a new route')
+  t.ok(isRefusedAmong(rows, rowOf('mine', TWIN, [])), 'a moved route')
+  t.notOk(isRefusedAmong(rows, twin, { isAdmin: true }), 'an admin')
+  t.notOk(isRefusedAmong(rows.slice(1), twin), 'without a closed target')
+  t.notOk(isRefusedAmong([...rows, twin], twin, { isRemoval: true }), 'a twin can be removed')
 })
 
 t.test('the commands leave a protecting route to admins too', async t => {

@@ -93,6 +93,12 @@ t.test('of two routes for the same requests, the one with the unique key is used
   t.same(unclaimed, [])
 })
 
+t.test('the key of another host and path gives a route no precedence', async t => {
+  const definition = { host: 'x.test', to: ['service:api'] }
+  const state = stateWith([route('a', definition, ['route-a']), route('b', definition, ['route-x.test/'])])
+  t.strictSame(selectView(state, settings).routes.map(({ name }) => name), ['b'])
+})
+
 t.test('one node claims missing keys, while there is a quorum', async t => {
   const rows = [route('r', { host: 'x.test', to: ['service:api'] })]
   const unclaimed = (over: Partial<RoleState>): readonly string[] =>
