@@ -24,8 +24,11 @@ export interface DevelopmentOptions {
   readonly inspectorPort: number | null
 }
 
-/** The next spare process starts after this time, so that it takes no processor from the role that is starting. */
-const SPARE_MS = 500
+/**
+ * The next spare process must take no processor from the role that is starting. So it starts when a role has
+ * reconciled, or after this time if the code was refused or fails.
+ */
+const SPARE_MS = 2_000
 /** Loading the stripper of types takes longer than using it. */
 const WARM_UP = [
   '--disable-warning=ExperimentalWarning', '--import',
@@ -36,6 +39,8 @@ export class Development {
   readonly #options: DevelopmentOptions
   /** `key` has the arguments with which it was started. */
   #spare: { readonly key: string, readonly child: ChildProcess } | null = null
+  /** Starts the next spare; null if none is due. */
+  #startDue: (() => void) | null = null
   #timer: NodeJS.Timeout | undefined
 
   constructor (options: DevelopmentOptions) { this.#options = options }
@@ -48,7 +53,10 @@ export class Development {
   logged (role: string, message: RoleMessage): void { tell({ type: 'message', role, message }) }
 
   received (role: string, revision: number, message: FromRole): void {
-    if (message.type === 'reconciled') tell({ type: 'reconciled', role, revision })
+    if (message.type === 'reconciled') {
+      tell({ type: 'reconciled', role, revision })
+      this.#startDue?.()
+    }
     if (message.type === 'failed') tell({ type: 'failed', role })
     if (message.type === 'report') tell({ type: 'report', role, text: message.text })
   }
@@ -64,12 +72,15 @@ export class Development {
     if (!isUsable) spare?.child.kill('SIGKILL')
     this.#spare = null
     clearTimeout(this.#timer)
-    this.#timer = setTimeout(() => this.#startSpare(key, program, [...WARM_UP, ...args], options), SPARE_MS).unref()
+    this.#startDue = () => this.#startSpare(key, program, [...WARM_UP, ...args], options)
+    this.#timer = setTimeout(this.#startDue, SPARE_MS).unref()
     return isUsable ? spare.child : spawnChild(program, args, options)
   }
 
   /** If that fails, the next reload starts a process itself, and reports the error. */
   #startSpare (key: string, ...command: Parameters<typeof spawnChild>): void {
+    this.#startDue = null
+    clearTimeout(this.#timer)
     try {
       this.#spare = { key, child: spawnChild(...command).on('error', () => {}) }
     } catch { /* There is no spare. */ }
