@@ -17,6 +17,8 @@ export interface Bug {
 }
 
 const THROW = "throw new Error('planted', { cause: new Error('its cause') })"
+/** With a body, the socket is opened after the call has returned. */
+const FETCH = "await fetch('http://127.0.0.1:PORT', { method: 'PUT', body: 'x' })"
 const REFUSED = /connect ECONNREFUSED 127\.0\.0\.1/
 
 export const BUGS: readonly Bug[] = [
@@ -24,7 +26,7 @@ export const BUGS: readonly Bug[] = [
   { name: 'acts', part: 'action', code: THROW, says: /its cause/ },
   { name: 'consumes', part: 'consumer', code: THROW, says: /its cause/ },
   { name: 'rejects', part: 'reconcile', code: `void (async () => { ${THROW} })()`, says: /its cause/ },
-  { name: 'fetches', part: 'reconcile', code: "await fetch('http://127.0.0.1:PORT')", says: REFUSED },
+  { name: 'fetches', part: 'reconcile', code: FETCH, says: REFUSED },
   { name: 'connects', part: 'reconcile', code: "await once(connect(PORT, '127.0.0.1'), 'connect')", says: REFUSED }
 ]
 

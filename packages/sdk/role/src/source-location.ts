@@ -16,8 +16,11 @@ export const isAuthorsFile = (path: string): boolean =>
 /** The file that a line of a stack names; empty for Node's own code. */
 export const framePath = (line: string): string => pathOf(FRAME.exec(line.trimEnd())?.[1] ?? '')
 
-/** @returns `/opt/role/index.ts:12`; null when the error does not come from a file outside of this package */
-export function sourceLocation (error: unknown): string | null {
+/** @returns `/opt/role/index.ts:12`; null when neither the error nor its cause comes from the role's own files */
+export const sourceLocation = (error: unknown): string | null =>
+  ownLocation(error) ?? (error instanceof Error ? ownLocation(error.cause) : null)
+
+function ownLocation (error: unknown): string | null {
   if (!(error instanceof Error)) return null
   for (const line of (error.stack ?? '').split('\n')) {
     const [, place = '', row = ''] = FRAME.exec(line.trimEnd()) ?? []
