@@ -35,7 +35,7 @@ export const QUICK_PACKAGES = words(`
  *   and their database drivers.
  * - Other parties: unbound (a resolver), prometheus, docker-registry.
  * - Clients and tools: ansible-core, skopeo, chromium, iputils-ping, knot-dnsutils, tcpdump, bind9-dnsutils and jq
- *   (examples of the manual), fish and zsh (completion scripts).
+ *   (examples of the manual), fish and zsh (completion scripts), rsync, acl and attr (exact copies).
  * - Faults: xfsprogs (power cuts, full disks), faketime and gcc (wrong clocks), strace (failing syncs).
  * - Machines with systemd: mmdebstrap and systemd-container, for a Debian that is kept in node_modules/.cache.
  */
@@ -44,7 +44,7 @@ export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
   postgresql mariadb-server-core mariadb-client-core
   python3-django gunicorn haproxy python3-grpcio python3-psycopg2 ruby-sinatra ruby-sqlite3 puma
   unbound prometheus docker-registry
-  ansible-core skopeo chromium iputils-ping knot-dnsutils tcpdump bind9-dnsutils jq fish zsh
+  ansible-core skopeo chromium iputils-ping knot-dnsutils tcpdump bind9-dnsutils jq fish zsh rsync acl attr
   xfsprogs faketime gcc libc6-dev strace
   mmdebstrap systemd-container
 `)]

@@ -71,7 +71,7 @@ const WAITING: readonly string[] = [
     hypervisor/containers/copy hypervisor/containers/containers placement/disks/kept-disks hypervisor/networks/networks
     hypervisor/guests/node-trouble hypervisor/volumes/volume-moves hypervisor/volumes/volumes
     hypervisor/backups/backup-jobs hypervisor/volumes/protected-volumes hypervisor/standbys/standby-transfers
-    hypervisor/standbys/forged-streams hypervisor/guests/rest`),
+    hypervisor/standbys/forged-streams hypervisor/guests/rest hypervisor/containers/copy-delete`),
   ...inPackage('role-backup', 'store'),
   ...inPackage('role-nginx', `balancing/slow-paths balancing/slow-path-rules balancing/bad-instances
     replay/calibration clusters/clusters balancing/ejection balancing/groups shadow/shadows proxying/websockets

@@ -122,7 +122,12 @@ export type Filling = Pick<ProposedRestore, 'request' | 'selection'>
 /** A restore fills volumes, and so does a new copy. */
 export const fillingOf = ({ restore, release }: Change): Filling | undefined => restore ?? release?.request.filling
 
-export interface ProposedRun { readonly record: Run, readonly service: ServiceVersion }
+export interface ProposedRun {
+  readonly record: Run
+  readonly service: ServiceVersion
+  /** Whether it is the container of `app cp --delete`. */
+  readonly deletes?: boolean | undefined
+}
 
 /** A change that has one of the optional parts. */
 export type ChangeWith<Part extends keyof Change> = Change & Required<Pick<Change, Part>>

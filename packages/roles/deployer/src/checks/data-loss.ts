@@ -9,6 +9,7 @@ import { imageVolumeRefusals, sharedDatabaseRefusals, unmountedPaths } from '../
 import { dataFindings } from '../releases/lost-data.ts'
 import { endedBackupWarnings, ownMountsOf } from '../releases/protection.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
+import { isDown } from '../rollout/services/lifecycle.ts'
 import { allowsSnapshot } from '../rollout/services/snapshot-need.ts'
 import { type NamedSpec, ownValue, type ServiceVersion, scaleMaxOf, servicesOf } from '../state/applications.ts'
 import { currentRelease, presentServices } from '../state/history.ts'
@@ -62,6 +63,23 @@ export function incompleteFileCopies (change: Change): Consequence[] {
   }))
 }
 
+/** The node checks this again before it deletes, and there also the containers of others count. */
+export function deletionInUse ({ app, application, run, snapshot }: ChangeWith<'run'>): Consequence[] {
+  const { record: { copy }, service, deletes } = run
+  const volume = deletes && copy ? innermostVolumeAt(copy.path, service.spec) : undefined
+  if (application === undefined || volume === undefined) return []
+  const running = new Set(snapshot.replicasOf(app).filter(one => !isDown(one)).map(one => one.service))
+  const users = presentServices(application)
+    .filter(({ name, spec }) => running.has(name) && spec.volumes.some(one => one.name === volume))
+  if (users.length === 0) return []
+  const names = [...new Set(users.map(({ name }) => name))].join(' ')
+  return refuse(`--delete needs a volume that nothing running mounts, but ${volume} is in use. Wait for the end of ` +
+    `any run or copy, and stop its services: hivemind app stop ${app} ${names}`)
+}
+
+const innermostVolumeAt = (path: string, { volumes }: NamedSpec['spec']): string | undefined =>
+  volumes.filter(one => isAtOrBelow(path, one.path)).sort((one, other) => other.path.length - one.path.length)[0]?.name
+
 /** The services that get their first replica, or that a release changes or runs. */
 function startingServices (change: Change): readonly Service[] {
   const { before, after, actions, release } = change
@@ -97,10 +115,8 @@ function copiedVolumes ({ app, before, snapshot }: Change): string[] {
   const copies = [...runs.filter(({ state }) => state === 'succeeded'), ...incompleteCopies(runs)]
   return copies.flatMap(({ service, copy }) => {
     if (copy === undefined || copy.volumes.length === 0) return []
-    const mounts = before.services.find(({ name }) => name === service)?.spec.volumes ?? []
-    const [innermost] = mounts.filter(({ path }) => isAtOrBelow(copy.path, path))
-      .sort((one, other) => other.path.length - one.path.length)
-    return innermost?.name ?? []
+    const spec = before.services.find(({ name }) => name === service)?.spec
+    return (spec && innermostVolumeAt(copy.path, spec)) ?? []
   })
 }
 

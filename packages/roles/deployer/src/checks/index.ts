@@ -59,6 +59,7 @@ export const CHECKS: readonly Check[] = [
   { run: dataLoss.lostVolumes, shownTo: 'may-change', except: ['copy'] },
   { run: dataLoss.startBeforeSnapshot, shownTo: 'anybody' },
   { run: dataLoss.incompleteFileCopies, shownTo: 'anybody' },
+  { run: ofRun(dataLoss.deletionInUse), shownTo: 'anybody' },
   { run: dataLoss.unfilledVolumes, shownTo: 'anybody' },
   { run: dataLoss.severalWriters, shownTo: 'anybody' },
   { run: dataLoss.volumesOfRemovedApplication, shownTo: 'anybody' },

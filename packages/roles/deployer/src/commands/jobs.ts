@@ -28,7 +28,7 @@ const runRequest = target.extend({
 })
 const copyOrder = target.extend({
   path: word.min(1).max(1_024), arrivesAs: word.max(255).optional(), source: word.max(64).optional(),
-  isFolder: z.boolean().optional()
+  isFolder: z.boolean().optional(), deletes: z.boolean().optional()
 })
 const runsInput = appInput.extend({ service: service.optional().describe('Only the runs of this service.') })
 

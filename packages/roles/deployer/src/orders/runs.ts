@@ -29,6 +29,8 @@ export interface RunRequest extends Target {
   readonly detach: boolean
   readonly writeVolumes: boolean
   readonly copy?: Run['copy']
+  /** Whether that copy deletes what its source lacks. */
+  readonly deletes?: boolean | undefined
 }
 
 function findServing ({ name, service }: Target, snapshot: Snapshot) {
@@ -74,7 +76,7 @@ export async function orderRun (request: RunRequest, context: OrderContext, now:
     state: 'waiting', note: '', ...!isJob && { oneOff: oneOffOf(request, version, services) },
     ...key && { attachHash: sha256(key) }, ...copy && { copy }
   }
-  await commitOrder({ ...base, run: { record: run, service: version } }, async () =>
+  await commitOrder({ ...base, run: { record: run, service: version, deletes: request.deletes } }, async () =>
     await context.resources.create(RUN.name, runName(run), { definition: run }))
   return { ...runStatus(run), readOnly: run.oneOff?.readOnly ?? [], ...key && { key } }
 }
@@ -86,11 +88,12 @@ export interface CopyOrder extends Target {
   /** Tells the sources of copies apart. */
   readonly source?: string | undefined
   readonly isFolder?: boolean | undefined
+  readonly deletes?: boolean | undefined
 }
 
 /** Order the idle container through which `app cp` reaches the volumes of a stopped service. */
 export async function orderCopy (request: CopyOrder, context: OrderContext, now: number): Promise<OrderedRun> {
-  const { name, service, arrivesAs, source } = request
+  const { name, service, arrivesAs, source, deletes } = request
   const snapshot = new Snapshot(context.view)
   const { application: { app }, version } = findServing(request, snapshot)
   const isIdle = isHeldBack(app, version)
@@ -100,7 +103,8 @@ export async function orderCopy (request: CopyOrder, context: OrderContext, now:
   const volumes = arrivesAs === undefined ? [] : volumesForCopy(path, version)
   refuseNesting(request, version)
   const program = { command: [], entrypoint: COPY_ENTRYPOINT, detach: false, writeVolumes: arrivesAs !== undefined }
-  return await orderRun({ name, service, ...program, copy: { path, volumes, ...source && { source } } }, context, now)
+  const copy = { path, volumes, ...source && { source } }
+  return await orderRun({ name, service, ...program, copy, deletes }, context, now)
 }
 
 /** A database whose files lie one folder too deep would start empty, and look healthy. */

@@ -17,12 +17,17 @@ export function idsOfUser (user: string): { readonly uid: number, readonly gid: 
 export const execRequestOf = ({ command, user }: z.output<z.ZodObject<typeof execOptions>>): object =>
   ({ command, ...user !== undefined && { user: idsOfUser(user) } })
 
+/** The capability of hypervisors that know `exact` and `deletes` of a copy. */
+export const EXACT_COPIES = 'hypervisor.exact-copies/1'
+
 const id = z.int().min(0).max(4_294_967_294)
 const copy = z.strictObject({
   vm: z.string().max(63), path: execOptions.command.element.min(1),
   user: z.strictObject({ uid: id, gid: id }).optional(),
   /** Keep the numeric owners. Release 0.1.4 declines this and `key`. */
   archive: z.literal(true).optional(),
+  /** The tar archive has hard links, any names, and remarks about holes and ACLs. Release 0.1.5 declines this. */
+  exact: z.literal(true).optional(),
   /** That of the run whose container was made for this copy, and ends with it. */
   key: z.string().max(64).optional()
 })
@@ -35,8 +40,11 @@ export const copyRequest = z.discriminatedUnion('direction', [
     name: z
       .string()
       .max(255)
-      .regex(/^(?!\.\.$)[^/\0]+$/, 'expected a file name')
-  })
+      .regex(/^(?!\.\.$)[^/\0]+$/, 'expected a file name'),
+    /** Delete what the source lacks. Release 0.1.5 declines this. */
+    deletes: z.literal(true).optional()
+  }).refine(({ deletes, archive, exact, key }) => !deletes || (archive && exact && key !== undefined),
+    'expected --archive and a stopped service for --delete')
 ])
 export type CopyRequest = z.output<typeof copyRequest>
 

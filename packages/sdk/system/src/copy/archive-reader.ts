@@ -10,6 +10,7 @@ export const FILE_TYPES: readonly string[] = ['File', 'OldFile', 'ContiguousFile
 /** Why an entry does not reach the disk. */
 export const LEFT_OUT = {
   special: 'it is a special file',
+  gone: 'it has vanished during the copy',
   misread: 'its name has a line break, or is not UTF-8',
   link: (destination: string): string => `it is a link to ${destination}, which may be outside`
 } as const

@@ -1,19 +1,23 @@
 /** How a copy reaches files: those of this machine, or those of a container that may change them at any moment. */
-import { existsSync, lstatSync, realpathSync, type Stats } from 'node:fs'
+import { existsSync, lstatSync, opendirSync, readdirSync, realpathSync, type Stats } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { getSystemErrorMessage } from 'node:util'
+import { onDisk, pathFrom } from './names.ts'
 
 export interface FileTree {
   /** Follows the links in a path that the user has named. Its last name need not exist. @returns an absolute path */
   readonly resolve: (path: string) => string
   /**
-   * Calls `use` with a path of this process that leads to the file or folder at a resolved path.
+   * Calls `use` with a path of this process that leads to the file or folder at a resolved path. Both are
+   * strings as in `names.ts`.
    *
    * @throws if a link is on the way, and with the code ENOTSUP for what must not be opened
    */
   readonly pin: <Result>(path: string, use: (pinned: string) => Result) => Result
   /** Whether `pin` holds even if somebody swaps a folder for a link meanwhile. */
   readonly resistsSwaps?: boolean
+  /** Whether it refuses other names, as the disk of a Mac does. */
+  readonly needsUtf8?: boolean
 }
 
 /** No stranger changes the user's own files during a copy, so it is enough to look for links before each use. */
@@ -22,14 +26,37 @@ export const localTree: FileTree = {
     existsSync(path) ? realpathSync.native(path) : join(realpathSync.native(dirname(path)), basename(path)),
   pin (path, use) {
     for (let part = path; part !== dirname(part); part = dirname(part))
-      if (lstatSync(part).isSymbolicLink()) throw new Error(`${part} is a link`)
+      if (lstatSync(onDisk(part)).isSymbolicLink()) throw new Error(`${part} is a link`)
     return use(path)
-  }
+  },
+  needsUtf8: process.platform === 'darwin'
 }
 
+type Place = string | Buffer
+
+/** Work with a file or folder that is no link. */
+export const atPath = <Result>(tree: FileTree, path: string, use: (place: Place) => Result): Result =>
+  tree.pin(path, pinned => use(onDisk(pinned)))
+
 /** Work with a name in its pinned folder. `use` must not follow a link of that name. */
-export const atEntry = <Result>(tree: FileTree, path: string, use: (place: string) => Result): Result =>
-  tree.pin(dirname(path), folder => use(`${folder}/${basename(path)}`))
+export const atEntry = <Result>(tree: FileTree, path: string, use: (place: Place) => Result): Result =>
+  tree.pin(dirname(path), folder => use(onDisk(`${folder}/${basename(path)}`)))
+
+export function atTwoEntries (tree: FileTree, from: string, to: string, use: (from: Place, to: Place) => void): void {
+  if (dirname(from) !== dirname(to)) atEntry(tree, from, first => atEntry(tree, to, second => use(first, second)))
+  else tree.pin(dirname(to), folder => use(onDisk(`${folder}/${basename(from)}`), onDisk(`${folder}/${basename(to)}`)))
+}
+
+export const namesOf = (tree: FileTree, folder: string, most = Infinity): string[] => atPath(tree, folder, place => {
+  if (most === Infinity) return readdirSync(place, 'latin1').map(pathFrom)
+  const listing = opendirSync(place, { encoding: 'latin1' })
+  try {
+    const names: string[] = []
+    for (let entry = listing.readSync(); entry !== null && names.length < most; entry = listing.readSync())
+      names.push(pathFrom(entry.name))
+    return names
+  } finally { listing.closeSync() }
+})
 
 export const statusOf = (tree: FileTree, path: string): Stats | undefined =>
   atEntry(tree, path, place => lstatSync(place, { throwIfNoEntry: false }))

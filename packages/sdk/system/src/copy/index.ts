@@ -9,7 +9,9 @@ export {
   refuseCompressed,
   staysInside
 } from './archive-reader.ts'
+export { type AttributeReader, loadAttributeReader } from './attributes.ts'
 export { type FileTree, localTree } from './file-tree.ts'
 export { nameOfCopy } from './path-rules.ts'
-export { type Copied, receiveFiles } from './receiver.ts'
-export { sendFiles } from './sender.ts'
+export { receiveFiles } from './receiver.ts'
+export type { Copied, Sample } from './result.ts'
+export { expectFilledFolder, sendFiles } from './sender.ts'

@@ -1,17 +1,19 @@
 /** `hivemind app cp`: this machine's end of a copy. The other end is the hypervisor of a replica. */
 
-import { posix } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { EXIT, type ExitCode, formatSize, HivemindError } from '@hivemind/base'
+import { HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import { type Context, defineCommand, errorOf, throwIfInterrupted, usageError } from '@hivemind/command'
-import { paint, printable, sign } from '@hivemind/command/output'
+import { printable } from '@hivemind/command/output'
 import { openTunnel } from '@hivemind/command/roles'
-import { DEPLOYER, execOptions, idsOfUser, labelOf, type OrderedRun } from '@hivemind/contracts'
-import { type Copied, localTree, nameOfCopy, receiveFiles, sendFiles } from '@hivemind/system/copy'
+import { DEPLOYER, EXACT_COPIES, execOptions, idsOfUser, labelOf, type OrderedRun } from '@hivemind/contracts'
+import {
+  type Copied, expectFilledFolder, loadAttributeReader, localTree, nameOfCopy, receiveFiles, sendFiles
+} from '@hivemind/system/copy'
 import type { Tunnel } from '@hivemind/system/tunnel'
-import { declinesKey, explainOldDeployer, lacksTunnelAsk } from '../cluster/compat.ts'
+import { declinesKey, explainOldDeployer, isUpgraded, lacksTunnelAsk } from '../cluster/compat.ts'
 import { askDeployer, fetchStatus } from '../cluster/requests.ts'
+import { showCopied } from '../copy-result.ts'
 import { filesAt, identifySource, sourceWarnings } from '../copy-source.ts'
 import { awaitRunEnd, inContainer } from './run.ts'
 
@@ -29,7 +31,13 @@ type Transfer = (connect: Connect) => Promise<Copied>
 /** The container at the other end. It has a key if it is made for the copy. */
 interface Place extends Readonly<Record<'on' | 'vm' | 'replica', string>> { readonly key?: string | undefined }
 
-interface Manner { readonly followsLink: boolean, readonly keepsOwners: boolean }
+interface Manner {
+  readonly followsLink: boolean
+  readonly keepsOwners: boolean
+  /** These are undefined instead of false, because older nodes decline the keys. */
+  readonly exact: true | undefined
+  readonly deletes: true | undefined
+}
 
 export const appCopy = defineCommand({
   name: 'app cp',
@@ -39,10 +47,11 @@ export const appCopy = defineCommand({
   details: 'As with "docker cp", the source goes into a destination that is a folder, and otherwise gets its name. ' +
     'If the source ends with "/.", only its content is copied. Paths in the container begin at its root. ' +
     'A stopped service takes files only into its volumes. If special files or unsafe links were left out, ' +
-    'it exits with 10.',
+    'it exits with 10. --delete needs a volume that nothing running mounts, and a source with at least one file.',
   examples: [
     'hivemind app cp shop web:/app/report.csv .', 'hivemind app cp shop photos web:/data',
-    'hivemind app cp shop --archive ./uploads/. web:/var/www/uploads'
+    'hivemind app cp shop --archive ./uploads/. web:/var/www/uploads',
+    'hivemind app cp shop --archive --delete ./db/. web:/data'
   ],
   operands: [
     { name: 'NAME', about: 'Name of the application.' },
@@ -52,7 +61,11 @@ export const appCopy = defineCommand({
   options: {
     replica: { kind: 'text', value: 'NAME', about: 'Name of the replica; by default the first one that serves.' },
     user: { kind: 'text', short: 'u', about: 'Copy as root, UID or UID:GID; by default as the user of the container.' },
-    archive: { kind: 'flag', short: 'a', about: 'Copy as root, and keep the numeric owners and the permissions.' },
+    archive: {
+      kind: 'flag', short: 'a',
+      about: 'Copy as root, and keep numeric owners, permissions, times, holes, hard links and all symbolic links.'
+    },
+    delete: { kind: 'flag', about: 'With --archive, delete from the folder in a volume what its source lacks.' },
     'follow-link': { kind: 'flag', short: 'L', about: 'If the source is a link, copy what it points to.' }
   },
   async run ({ operands: [name = '', source = '', destination = ''], options }, context) {
@@ -60,14 +73,19 @@ export const appCopy = defineCommand({
     const { direction } = paths
     const archive = options.archive || undefined
     if (archive && user) throw usageError('--archive keeps the owners, so it cannot be used with --user')
+    if (options.delete && !archive) throw usageError('--delete needs --archive')
+    if (options.delete && direction === 'out')
+      throw usageError('--delete works only into a service', 'For an exact copy on this machine, name a new folder.')
     context.calls.skipWait() // The cluster changes only for a stopped service, whose run is followed to its end.
     try {
-      const manner = { followsLink: options['follow-link'], keepsOwners: options.archive }
-      const transfer = (direction === 'in' ? copyIn : copyOut)(paths, manner)
+      const deletes = options.delete || undefined
+      const exact = archive && await isExactCopyPossible(context, options.delete)
+      const manner = { followsLink: options['follow-link'], keepsOwners: options.archive, exact, deletes }
+      const transfer = direction === 'in' ? await copyIn(paths, manner) : copyOut(paths, manner)
       const beganMs = Date.now()
       const order = { ...paths, ...manner, name, replica: options.replica }
       const { isStopped, ...copied } = await atService(context, order, async ({ on, vm, replica, key }) => {
-        const input = { vm, direction, user, archive, key }
+        const input = { vm, direction, user, archive, exact, deletes, key }
         const connect: Connect = async fields =>
           await openTunnel(context, { role: 'hypervisor', ask: 'copy', on, input: { ...input, ...fields } })
         return { ...await transfer(connect), replica, isStopped: key !== undefined }
@@ -90,21 +108,35 @@ export const appCopy = defineCommand({
   }
 })
 
+/** @throws {HivemindError} HIVE_CLI_REFUSED for `--delete`, while a node of release 0.1.5 may be in the cluster */
+async function isExactCopyPossible (context: Context, deletes: boolean): Promise<true | undefined> {
+  if (await isUpgraded(await context.client(), EXACT_COPIES)) return true
+  const advice = 'upgrade all nodes, and run: hivemind upgrade finish'
+  if (deletes) throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `release 0.1.5 knows no --delete; ${advice}`))
+  context.progress.print('warning: with release 0.1.5, a copy loses holes, hard links, ACLs and attributes without ' +
+    `naming them, and a copy out of a service may give a group more than its ACL did; ${advice}`)
+  return undefined
+}
+
 /** Use a replica of the service, or a new container if the service is stopped. */
 async function atService<Result> (
   context: Context, order: Paths & Manner & { readonly name: string, readonly replica: string | undefined },
   use: (place: Place) => Promise<Result>
 ): Promise<Result> {
-  const { name, service, replica, direction, source, destination, followsLink } = order
+  const { name, service, replica, direction, source, destination, followsLink, deletes } = order
   const running = await askDeployer<Place>(context, 'app-locate', { name, service, replica }, { reads: true })
     .catch(async (error: unknown) => {
       const status = replica === undefined ? await fetchStatus(context, name).catch(() => null) : null
       if (status?.services.find(one => one.service === service)?.wanted !== 0) throw error
       return undefined
     })
+  if (running !== undefined && deletes) {
+    const message = `--delete needs a volume that nothing running mounts: hivemind app stop ${name} ${service}`
+    throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
+  }
   if (running !== undefined) return await use(running)
   const target = direction === 'in'
-    ? { path: destination, arrivesAs: nameOfCopy(source), ...identifySource(source, followsLink) }
+    ? { path: destination, arrivesAs: nameOfCopy(source), deletes, ...identifySource(source, followsLink) }
     : { path: source }
   const run = await askDeployer<OrderedRun>(context, 'app-copy', { name, service, ...target }).catch(explainOldDeployer)
   try {
@@ -132,8 +164,11 @@ function parseUser (text: string | undefined): object | undefined {
 }
 
 /** @throws at once for a missing source, so that no container is made for it */
-function copyIn ({ source, destination }: Paths, { followsLink }: Manner): Transfer {
-  const archive = sendFiles(localTree, source, followsLink)
+async function copyIn ({ source, destination }: Paths, manner: Manner): Promise<Transfer> {
+  const { followsLink, keepsOwners, exact, deletes } = manner
+  if (deletes) expectFilledFolder(localTree, source, followsLink)
+  const readAttributes = keepsOwners ? await loadAttributeReader() : undefined
+  const archive = sendFiles(localTree, source, followsLink, { readAttributes, exact })
   return async connect => {
     const tunnel = await connect({ path: destination, name: nameOfCopy(source) })
     try {
@@ -143,27 +178,14 @@ function copyIn ({ source, destination }: Paths, { followsLink }: Manner): Trans
   }
 }
 
-const copyOut = ({ source, destination }: Paths, { followsLink, keepsOwners }: Manner): Transfer => async connect => {
+const copyOut = ({ source, destination }: Paths, manner: Manner): Transfer => async connect => {
+  const { followsLink, keepsOwners, exact } = manner
   const tunnel = await connect({ path: source, followsLink })
   try {
-    const target = { tree: localTree, path: destination, name: nameOfCopy(source), allowsAnyLink: false, keepsOwners }
+    const allowsAnyLink = keepsOwners && 'below-top' as const
+    const target = { tree: localTree, path: destination, name: nameOfCopy(source), allowsAnyLink, keepsOwners, exact }
     const copied = await receiveFiles(tunnel.data, target)
     await tunnel.result
     return copied
   } finally { tunnel.close() }
-}
-
-function showCopied ({ output }: Context, item: Copied & Paths & Record<'app' | 'replica', string>): ExitCode {
-  const { files, bytes, direction, replica, source, leftOut, leftOutCount } = item
-  const sentence = `copied ${files} ${files === 1 ? 'file' : 'files'} with ${formatSize(bytes)} ` +
-    `${direction === 'in' ? 'to' : 'from'} ${replica}`
-  output.show({
-    kind: 'CopiedFiles', item,
-    text: style => [
-      `${paint(style, 'green', sign(style, 'done'))} ${printable(sentence)}`,
-      ...leftOut.map(({ path, why }) => printable(`left out ${posix.join(source, path)}: ${why}`)),
-      ...leftOutCount > leftOut.length ? [`left out ${leftOutCount - leftOut.length} more`] : []
-    ].join('\n')
-  })
-  return leftOutCount === 0 ? EXIT.ok : EXIT.partial
 }

@@ -44,6 +44,10 @@ export const DATA_LOSS: Cases = {
     line: /^refusal: the copy to web:\/data has broken off/,
     orders: [...RELEASES, ...STARTS, 'early start'], spared: SHRINKING
   },
+  deletionInUse: {
+    web: MOUNT, others: { twin: MOUNT }, options: { copy: { service: 'twin', deletes: true } }, disturb: addReplica,
+    line: /^refusal: --delete needs a volume that nothing running mounts.*app stop shop web/, orders: ['cp']
+  },
   unfilledVolumes: {
     web: MOUNT,
     line: /^unprotects: app cp has not filled these volumes/, orders: ['first start', 'early start'], spared: ['start']

@@ -27,5 +27,9 @@ export function copyAsk (find: (vm: string) => GuestPlace): Ask<unknown, View> {
       copies.add(copy)
       return await copyFiles(place, request, tunnel).finally(() => copies.delete(copy))
     })
-  }, { ...ENTERS, audit: ({ vm, direction, path }, context) => `${guestText(vm, context)} ${direction} ${path}` })
+  }, {
+    ...ENTERS,
+    audit: (request, context) =>
+      `${guestText(request.vm, context)} ${request.direction}${'deletes' in request ? ' --delete' : ''} ${request.path}`
+  })
 }

@@ -97,9 +97,9 @@ export function deviceOf (file: string): string | null {
 
 export interface Mount { readonly device: string, readonly point: string, readonly isWritable: boolean }
 
-/** Devices, and where they are mounted. */
-export function mounts (): readonly Mount[] {
-  return readFileSync('/proc/self/mounts', 'utf8').split('\n').map(line => {
+/** Devices, and where a process sees them mounted. */
+export function mounts (pid: number | 'self' = 'self'): readonly Mount[] {
+  return readFileSync(`/proc/${pid}/mounts`, 'utf8').split('\n').map(line => {
     const [device = '', point = '', , options = ''] = line.split(' ')
     return {
       // After an error, newer kernels keep `rw` for ext4, and add an option.

@@ -7,6 +7,7 @@
  */
 import { closeSync, constants, fstatSync, openSync, statfsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { onDisk } from '@hivemind/system'
 import type { FileTree } from '@hivemind/system/copy'
 import { linkAt, resolveLinks } from '../paths.ts'
 
@@ -37,7 +38,7 @@ export function containerTree (root: number): FileTree {
     try {
       // `join` removes every `..`, which would not stop at the root of another process.
       for (const name of join('/', path).split('/').filter(name => name !== '')) {
-        const next = openSync(`${pathOf(descriptor)}/${name}`, O_PATH | constants.O_NOFOLLOW)
+        const next = openSync(onDisk(`${pathOf(descriptor)}/${name}`), O_PATH | constants.O_NOFOLLOW)
         closeSync(descriptor)
         descriptor = next
         passed = join(passed, name)

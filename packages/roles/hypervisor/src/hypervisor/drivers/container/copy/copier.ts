@@ -6,9 +6,10 @@
  */
 import { readSync, writeFileSync } from 'node:fs'
 import { type CopyRequest, isAtOrBelow } from '@hivemind/contracts'
-import { BLOCK_BYTES, type Copied, receiveFiles, sendFiles } from '@hivemind/system/copy'
+import { BLOCK_BYTES, type Copied, loadAttributeReader, receiveFiles, sendFiles } from '@hivemind/system/copy'
 import type { Ids } from '../spec/users.ts'
 import { containerTree } from './container-tree.ts'
+import { type Bounds, checkDeletion } from './deletion-bounds.ts'
 
 const [STDIN, STDOUT, ROOT, REPORTS] = [0, 1, 3, 4]
 const CHUNK_BYTES = 262_144
@@ -18,8 +19,8 @@ export interface CopierOrder {
   readonly ids: Ids
   /** The `cgroup.procs` of the group that limits the container's memory. */
   readonly group: string
-  /** The paths of the only mounts that outlast the copy; absent if the container does. */
-  readonly volumes?: readonly string[]
+  /** Only for a container that ends with the copy, of which nothing but the volumes lasts. */
+  readonly bounds?: Bounds
 }
 
 /** It writes one in each line. */
@@ -67,17 +68,22 @@ function adviceFor (code: string | undefined, { archive, key }: CopyRequest): st
 
 const order = JSON.parse(process.argv[2] ?? '') as CopierOrder
 try {
-  const [{ request, volumes }, tree] = [order, containerTree(ROOT)]
+  const [{ request, bounds }, tree] = [order, containerTree(ROOT)]
+  const readAttributes = request.archive && request.direction === 'out' ? await loadAttributeReader() : undefined
   confine(order)
   if (request.direction === 'in') {
     const onPartial = (partial: string): void => report({ partial })
     const checkTarget = (path: string): void => {
-      if (volumes?.some(volume => isAtOrBelow(path, tree.resolve(volume))) === false)
+      if (bounds?.volumes.some(volume => isAtOrBelow(path, tree.resolve(volume.path))) === false)
         throw new Error(`${path} is in no volume, and a stopped service keeps nothing else`)
+      if (request.deletes) checkDeletion(path, request, bounds ?? { volumes: [], mounted: [] }, tree)
     }
     const options = { ...request, tree, allowsAnyLink: true, keepsOwners: request.archive, onPartial, checkTarget }
     report({ copied: await receiveFiles(readInput(), options) })
-  } else for (const chunk of sendFiles(tree, request.path, request.followsLink)) writeFileSync(STDOUT, chunk)
+  } else {
+    const { path, followsLink, exact } = request
+    for (const chunk of sendFiles(tree, path, followsLink, { readAttributes, exact })) writeFileSync(STDOUT, chunk)
+  }
 } catch (error) {
   const { code, message } = error as NodeJS.ErrnoException
   report({ error: message + adviceFor(code, order.request), isMissing: code === 'ENOENT' })

@@ -2,7 +2,7 @@
 
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, constants, openSync } from 'node:fs'
+import { closeSync, constants, openSync, realpathSync } from 'node:fs'
 import { unlink } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -14,12 +14,14 @@ import { run as runProgram } from '@hivemind/system'
 import type { Copied } from '@hivemind/system/copy'
 import { memberFileOf } from '../../../os/cgroups.ts'
 import type { GuestPlace } from '../../../own-driver.ts'
+import { mounts } from '../../../volumes/mounts.ts'
 import { takeContainer } from '../exec/attach.ts'
 import { readMainProgram } from '../exec/exec.ts'
 import { volumePointOf } from '../mounts/volumes.ts'
 import { isAlive, readRun } from '../run-record.ts'
 import { containerTree } from './container-tree.ts'
 import type { CopierOrder, CopierReport } from './copier.ts'
+import type { WritableVolume } from './deletion-bounds.ts'
 
 const IS_SOURCE = import.meta.url.endsWith('.ts')
 const COPIER = [
@@ -36,6 +38,7 @@ const OWNER_CAPABILITIES = ['chown', 'fsetid']
 const WATCH_MS = 200
 
 type Copier = ChildProcessByStdio<Writable, Readable, null>
+interface Job { readonly request: CopyRequest, readonly volumes?: readonly WritableVolume[] }
 interface Client { readonly data: Duplex, readonly signal: AbortSignal }
 
 /** @returns what the container has received; null for a copy out of it */
@@ -43,11 +46,12 @@ export async function copyFiles (place: GuestPlace, request: CopyRequest, client
   if (request.key === undefined) return await runCopier(place, { request }, client, {})
   // The container was made for this copy. Its exit code tells the deployer whether a service may start on the result.
   const end = takeContainer(place)
-  const volumes = place.vm.volumes?.filter(({ readOnly }) => !readOnly) ?? []
   const reports: CopierReport = {}
   try {
-    const copied = await runCopier(place, { request, volumes: volumes.map(({ path }) => path) }, client, reports)
-    for (const { name } of volumes) await runProgram('sync', ['--file-system', volumePointOf(place, name)])
+    const volumes = (place.vm.volumes ?? []).filter(({ readOnly }) => !readOnly)
+      .map(({ name, path }) => ({ name, path, point: realpathSync(volumePointOf(place, name)) }))
+    const copied = await runCopier(place, { request, volumes }, client, reports)
+    for (const { point } of volumes) await runProgram('sync', ['--file-system', point])
     end(COPY_EXIT.complete)
     return copied
   } catch (error) {
@@ -58,7 +62,7 @@ export async function copyFiles (place: GuestPlace, request: CopyRequest, client
 
 /** @param reports - gets the last reports of the copier, also if it fails */
 async function runCopier (
-  place: GuestPlace, order: Pick<CopierOrder, 'request' | 'volumes'>, client: Client, reports: CopierReport
+  place: GuestPlace, { request, volumes }: Job, client: Client, reports: CopierReport
 ): Promise<Copied | null> {
   const run = readRun(place)
   const stopped = new Error(`${place.vm.name} has stopped`)
@@ -66,8 +70,9 @@ async function runCopier (
   const group = memberFileOf(run.pid)
   const root = openSync(`/proc/${run.pid}/root`, constants.O_DIRECTORY)
   try {
+    const bounds = volumes && { volumes, mounted: mounts(run.pid).map(({ point }) => point).filter(Boolean) }
     if (!isAlive(run)) throw stopped // Another process may have got the pid since the first check.
-    const copier = startCopier(place, { ...order, group }, root)
+    const copier = startCopier(place, { request, group, ...bounds && { bounds } }, root)
     const code = await supervise(copier, client.data, reports, () => isAlive(run) && !client.signal.aborted)
     const { partial, copied = null, error, isMissing } = reports
     // If the container has moved the file, it is the container's to remove.
@@ -75,7 +80,7 @@ async function runCopier (
     // The mounts of a container end with it, so the copier may have seen empty folders instead of volumes.
     if (!isAlive(run)) throw stopped
     if (code === 0) return copied
-    if (error !== undefined && isMissing === true && order.request.direction === 'out') throw notFound(error)
+    if (error !== undefined && isMissing === true && request.direction === 'out') throw notFound(error)
     throw new Error(error ?? (code === null
       ? 'the copy was killed, probably for lack of memory; files in a tmpfs count as memory of the container'
       : `the copy has ended with exit code ${code}; the log of the node says why`))

@@ -1,0 +1,46 @@
+/** What `app cp` says when it has ended. */
+
+import { posix } from 'node:path'
+import { EXIT, type ExitCode, formatSize } from '@hivemind/base'
+import type { Context } from '@hivemind/command'
+import { paint, printable, sign } from '@hivemind/command/output'
+import type { Copied, Sample } from '@hivemind/system/copy'
+
+interface FinishedCopy extends Copied, Readonly<Record<'app' | 'replica' | 'source', string>> {
+  readonly direction: 'in' | 'out'
+}
+
+const LEFT_BEHIND = 'this has overwritten files, but others that the source lacks are still there, and a database ' +
+  'may read them as its own'
+const REMEDIES = {
+  in: 'To delete them, stop the service, and copy with --archive --delete',
+  out: 'Delete them, or copy into a new folder'
+}
+
+/** One line that ends with the sample, or no line if there is none. */
+function listed (text: string, sample: Sample | undefined): string[] {
+  if (sample === undefined) return []
+  const more = sample.count - sample.first.length
+  return [printable(`${text}: ${sample.first.join(', ')}${more > 0 ? ` and ${more} more` : ''}`)]
+}
+
+export function showCopied ({ output, progress }: Context, item: FinishedCopy): ExitCode {
+  const { files, bytes, direction, replica, source, leftOut, leftOutCount, dropped, leftBehind, deleted } = item
+  const warnings = [
+    ...listed('the copy lacks what is named in parentheses', dropped),
+    ...listed(`${LEFT_BEHIND}. ${REMEDIES[direction]}`, leftBehind)
+  ]
+  for (const warning of warnings) progress.print(`warning: ${warning}`)
+  const sentence = `copied ${files} ${files === 1 ? 'file' : 'files'} with ${formatSize(bytes)} ` +
+    `${direction === 'in' ? 'to' : 'from'} ${replica}`
+  output.show({
+    kind: 'CopiedFiles', item,
+    text: style => [
+      `${paint(style, 'green', sign(style, 'done'))} ${printable(sentence)}`,
+      ...listed(`deleted ${deleted?.count} that the source lacks`, deleted),
+      ...leftOut.map(({ path, why }) => printable(`left out ${posix.join(source, path)}: ${why}`)),
+      ...leftOutCount > leftOut.length ? [`left out ${leftOutCount - leftOut.length} more`] : []
+    ].join('\n')
+  })
+  return leftOutCount === 0 ? EXIT.ok : EXIT.partial
+}
