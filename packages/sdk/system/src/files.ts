@@ -2,12 +2,14 @@
  * Changes files so that a power cut cannot undo it (docs/internals/durability.md). Small files are replaced atomically:
  * a reader finds the old content or the new one, never a part.
  */
-import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { open, rename, rm, writeFile } from 'node:fs/promises'
+import {
+  closeSync, existsSync, fchmodSync, fsyncSync, openSync, readFileSync, renameSync, rmSync, writeFileSync
+} from 'node:fs'
+import { open, rename, rm } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 
 export interface ReplaceOptions {
-  /** By default only its owner can read the file. */
+  /** The umask does not apply. By default only its owner can read the file. */
   readonly mode?: number
   /**
    * By default the new content is on the disk when the call ends. With `false`, the file may be old or empty after a
@@ -25,7 +27,12 @@ export function replaceFileSync (
 ): void {
   rmSync(temporary, { force: true }) // A file that a crash has left would keep its old mode.
   try {
-    writeFileSync(temporary, content, { mode, flag: 'wx', flush: durable })
+    const file = openSync(temporary, 'wx', mode)
+    try {
+      fchmodSync(file, mode)
+      writeFileSync(file, content)
+      if (durable) fsyncSync(file)
+    } finally { closeSync(file) }
     renameSync(temporary, path)
   } catch (error) {
     rmSync(temporary, { force: true })
@@ -51,7 +58,12 @@ async function replace (
 ): Promise<void> {
   await rm(temporary, { force: true })
   try {
-    await writeFile(temporary, content, { mode, flag: 'wx', flush: durable })
+    const file = await open(temporary, 'wx', mode)
+    try {
+      await file.chmod(mode)
+      await file.writeFile(content)
+      if (durable) await file.sync()
+    } finally { await file.close() }
     await rename(temporary, path)
   } catch (error) {
     await rm(temporary, { force: true })

@@ -13,6 +13,13 @@ for (const replace of [replaceFile, replaceFileSync]) {
     t.equal(statSync(join(directory, 'file')).mode & 0o777, 0o600)
   })
 
+  t.test(`${replace.name} gives the file its mode, whatever the umask is`, async t => {
+    const file = join(t.testdir(), 'file')
+    const before = process.umask(0o077)
+    await Promise.resolve(replace(file, 'new', { mode: 0o640 })).finally(() => process.umask(before))
+    t.equal(statSync(file).mode & 0o777, 0o640)
+  })
+
   t.test(`${replace.name} does not write through a link`, async t => {
     const directory = t.testdir({ other: 'kept' })
     symlinkSync('other', join(directory, 'file.new'))

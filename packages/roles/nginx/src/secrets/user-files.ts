@@ -88,15 +88,19 @@ function lockKeptUsers (name: string): void {
   if (users.some(({ cost }) => cost === 'excessive')) writeUsers(name, users)
 }
 
+/** The workers of nginx read the file through their group. */
+const MODE = 0o640
+
 function writeUsers (name: string, users: readonly RouteUser[]): void {
   const lines = users.map(user => `${user.name}:${user.cost === 'excessive' ? LOCKED : user.hash}\n`).join('')
   const path = join(FILES.users, name)
-  if (readIfAny(path) === lines) return
+  // Up to release 0.1.5, the umask of the agent could close the file to the workers.
+  if (readIfAny(path) === lines && (statSync(path).mode & 0o777) === MODE) return
   mkdirSync(FILES.users, { recursive: true, mode: 0o700 })
   if (process.getuid?.() === 0) letWorkersEnter(FILES.users)
   // The file gets its group before the rename, so that there is no moment in which workers cannot read it.
   const written = `${path}~`
-  replaceFileSync(written, lines, { mode: 0o640 })
+  replaceFileSync(written, lines, { mode: MODE })
   chownSync(written, -1, statSync(FILES.users).gid)
   renameDurably(written, path)
 }

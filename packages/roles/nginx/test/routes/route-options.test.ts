@@ -2,12 +2,13 @@
 
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync } from 'node:fs'
+import { chmodSync, readFileSync } from 'node:fs'
 import { createServer, type IncomingHttpHeaders } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseMatch } from '@hivemind/contracts'
 import t from 'tap'
+import { FILES } from '../../src/files.ts'
 import { socketAt } from '../../src/routes/instance.ts'
 import { uniqueKeyOf } from '../../src/routes/match.ts'
 import { writeUserFiles } from '../../src/secrets/user-files.ts'
@@ -119,6 +120,9 @@ t.test('nginx applies the options and targets of routes', { skip }, async t => {
     t.equal(await status('ann:right'), 403)
     t.equal(await set(`\uFEFF# staff\r\nann:${hash('-6')}\r\nbob:${hash('-apr1')}`), undefined)
     t.same(await Promise.all(['ann:right', 'bob:right', 'ann:wrong', 'eve:right'].map(status)), [200, 200, 401, 401])
+    chmodSync(join(FILES.users, 'nginx.staff'), 0o600) // As an earlier release has written it under umask 077.
+    t.equal(await set(readFileSync(join(FILES.users, 'nginx.staff'), 'utf8')), undefined)
+    t.equal(await status('bob:right'), 200)
     t.match(await set('ann:right'), /keep the users from before: secret nginx.staff: line 1: expected NAME:HASH/)
     t.match(await set({ code: 'HIVE_SECRET_NO_VOTER' }), /keep the users/)
     t.equal(await status('ann:right'), 200)
