@@ -9,13 +9,22 @@ t.test('an object keeps its unknown fields, unless the write removes that object
   t.strictSame(keepUnknown(stored, read, { tls: undefined }), { old: 2 })
 })
 
-t.test('an edited item keeps its unknown fields, unless it could be another one', async t => {
+t.test('an edited item keeps its unknown fields, and a write is refused if it could be another one', async t => {
   const stored = { list: [{ n: 1, old: 'a' }, { n: 2, old: 'b' }, { n: 3, old: 'c' }] }
   const after = (...numbers: number[]) =>
     keepUnknown(stored, { list: [{ n: 1 }, { n: 2 }, { n: 3 }] }, { list: numbers.map(n => ({ n })) })['list']
   t.strictSame(after(7, 2, 9), [{ n: 7, old: 'a' }, { n: 2, old: 'b' }, { n: 9, old: 'c' }])
-  t.strictSame(after(3, 9), [{ n: 3, old: 'c' }, { n: 9 }])
+  for (const numbers of [[3, 9], [7, 2, 3, 4]])
+    t.throws(() => after(...numbers), { code: 'HIVE_RESOURCE_DEFINITION', message: /list.*in a write of its own/ })
   t.strictSame(after(0, 1, 2, 3), [{ n: 0 }, ...stored.list])
+})
+
+t.test('items without unknown fields can be edited and added in one write', async t => {
+  const read = { list: [{ n: 1 }, { n: 2 }] }
+  const stored = { list: [{ n: 1 }, { n: 2, old: 'b' }] }
+  t.strictSame(keepUnknown(stored, read, { list: [{ n: 7 }, { n: 2 }, { n: 3 }] }), {
+    list: [{ n: 7 }, { n: 2, old: 'b' }, { n: 3 }]
+  })
 })
 
 t.test('items that are moved or left keep their own unknown fields', async t => {
