@@ -9,6 +9,8 @@ import type { Loaded } from './reloader.ts'
 
 /** The name under which the agent logs the process that reads a manifest. The role's own process prints the same. */
 const MANIFEST_READER = 'described'
+/** Matches what is escaped or quoted too, to pass over it. An apostrophe within a word begins no quotation. */
+const COMMAND = /\\.|"(?:[^"\\\n]|\\.)*"|(?<!\w)'[^'\n]*'|(?<=^|[\s`(])hivemind(?= [a-z])/g
 
 export class Display {
   readonly #context: Context
@@ -54,10 +56,15 @@ export class Display {
     this.#showIfReconciled()
   }
 
-  /** The commands in a hint must not reach the user's real cluster. */
+  /** The commands in a text must not reach the user's real cluster. */
+  #forThisCluster (text: string): string {
+    return text.replace(COMMAND, found => found === 'hivemind' ? this.#program : found)
+  }
+
   refused (error: ErrorDetails): void {
     const { progress } = this.#context
-    progress.error({ ...error, hint: this.#hintOf(error).replace(/(?<= )hivemind(?= [a-z])/g, () => this.#program) })
+    const [message, hint] = [this.#forThisCluster(error.message), this.#forThisCluster(this.#hintOf(error))]
+    progress.error({ ...error, message, hint })
     progress.hint(`waiting for the next save${this.#loaded === null ? '' : '; the last code goes on'}`)
   }
 
@@ -75,10 +82,11 @@ export class Display {
     switch (notice.type) {
       case 'message': {
         if (role === MANIFEST_READER) return
-        const text = roleMessageLines(notice.message).map(line => printable(`${role}: ${line}`)).join('\n')
-        return this.#show({ kind: 'RoleMessage', item: { role, ...notice.message }, text: () => text })
+        const message = { ...notice.message, text: this.#forThisCluster(notice.message.text) }
+        const text = roleMessageLines(message).map(line => printable(`${role}: ${line}`)).join('\n')
+        return this.#show({ kind: 'RoleMessage', item: { role, ...message }, text: () => text })
       }
-      case 'report': return this.#showReport(role, notice.text)
+      case 'report': return this.#showReport(role, this.#forThisCluster(notice.text))
       case 'failed':
         this.#reconciled.delete(role)
         if (role === this.#loaded?.name) this.#awaited = { loaded: this.#loaded, sinceMs: null }
