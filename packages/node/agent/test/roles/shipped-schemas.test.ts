@@ -24,5 +24,16 @@ t.test('the kinds of a shipped role are those of its code, and only a team\'s ow
   ).kinds[0]?.schema
   t.strictSame(schemaFor('nginx', 'nginx'), schema)
   t.strictSame(schemaFor('our-nginx', 'nginx'), earlier)
-  t.strictSame(schemaFor('our-nginx', 'another'), schema)
+})
+
+t.test('a role drops a field of a kind that it shares with another role, and changes nothing else in it', async t => {
+  const stored = { type: 'object', properties: { old: { type: 'string' } } }
+  const schemaFor = (schema: { type: string, title?: string }, definer?: string): unknown => withKeptFields(
+    { kinds: new Map([['site', { schema: stored, role: definer } as unknown as Kind]]) },
+    { role: 'second', source: { type: 'path', at: '/opt/second' }, kinds: [{ kind: 'site', schema }] }
+  ).kinds[0]?.schema
+  const [dropped, other] = [{ type: 'object' }, { type: 'object', title: 'other' }]
+  t.strictSame(schemaFor(dropped, 'first'), stored)
+  t.strictSame(schemaFor(other, 'first'), other)
+  t.strictSame(schemaFor(dropped), dropped, 'the kind of an operator is adopted instead')
 })

@@ -10,7 +10,8 @@
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {
-  adoptedKind, type Control, type EntryBodies, type Kind, type Role, type RoleSpec, type Schema, withDroppedFields
+  adoptedKind, type Control, type EntryBodies, isSameSchema, type Kind, type Role, type RoleSpec, type Schema,
+  withDroppedFields
 } from '@hivemind/control'
 import type { Call } from '../../call/call.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'
@@ -26,11 +27,16 @@ function withFieldsOf<Spec extends Sourced> (spec: Spec, presentOf: (kind: strin
   return { ...spec, kinds: withDroppedFields(spec.kinds, presentOf) }
 }
 
-/** The entry of a role, with the fields that its kinds have now and its code does not declare. */
+/**
+ * The entry of a role, with the fields that its kinds have now and its code does not declare. It shares the kind of
+ * another role if these fields are the only difference.
+ */
 export const withKeptFields = <Body extends Sourced & RoleEntry>({ kinds }: Pick<Control, 'kinds'>, fact: Body): Body =>
   withFieldsOf(fact, name => {
     const kind = kinds.get(name)
-    return kind?.role === fact.role ? kind.schema : undefined
+    if (kind?.role === undefined) return undefined
+    const merged = withDroppedFields(fact.kinds?.filter(one => one.kind === name) ?? [], () => kind.schema)
+    return kind.role === fact.role || merged.some(({ schema }) => isSameSchema(kind, schema)) ? kind.schema : undefined
   })
 
 /** The manifest of a role's code, with the fields that were kept when the role was enabled, to compare the two. */
