@@ -78,7 +78,7 @@ t.test('role logs locates a logged error, an interval, a refused write and an as
   await logsWith('others', /every\.write failed/)
   await fleet.run('a', ['role', 'ask', 'others', 'crash'])
   const logs = await logsWith('others', /ask crash failed/)
-  t.match(logs, /^a: error: x \{"id":7\}\na: {3}Error: logged\na: +at .*others\.ts:5:/m)
+  t.match(logs, /^a: error: x \{"error":\{"message":"logged"\},"id":7\}\na: {3}Error: logged\na: +at .*others\.ts:5:/m)
   t.match(logs, /every\.write failed: .*others\.ts:6\)\na: {3}\w*Error: /)
   t.match(logs, /^a: error: ask crash failed\na: {3}TypeError: .*\na: +at .*others\.ts:7:/m)
   t.notMatch(logs, /role process exited/)

@@ -253,7 +253,7 @@ export class Harness {
   /**
    * Resolves when `reconcile` has succeeded for the present view, or the role is not held.
    *
-   * @throws the error of `reconcile`, when it has failed five times in a row and for a second
+   * @throws the error of `reconcile`, when it has kept failing for ten seconds, or for one if waiting cannot help
    */
   async settled (): Promise<void> { await this.#failures.until(this.#runner) }
 

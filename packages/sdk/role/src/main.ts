@@ -10,6 +10,7 @@ import { ADDRESS_ATTEMPT_MS, type ErrorDetails } from '@hivemind/base'
 import { receivedTopics } from './definition/asks.ts'
 import type { Role } from './definition/definition.ts'
 import { refusalError } from './errors.ts'
+import { logEntry } from './failures/log-entry.ts'
 import { traced, traceErrors } from './failures/tracing.ts'
 import { missingPackages, needsOf, type SystemPackages } from './manifest/node-needs.ts'
 import { followAgentClock } from './protocol/agent-clock.ts'
@@ -139,7 +140,7 @@ class RoleMain {
       cluster: this.#cluster,
       config,
       lease: this.#lease,
-      emit: event => this.#send(event),
+      emit: event => this.#send(event.type === 'log' ? { ...event, ...logEntry(event.message, event.fields) } : event),
       propose: async (...write) => await traced(this.#propose(...write)),
       publish: (topic, facts) => this.#send({ type: 'publish', topic, facts: { ...facts } }),
       observe: seen => this.#send({ type: 'observe', seen: { ...seen } }),

@@ -13,7 +13,9 @@ export type { Finding }
 /** Time for a role to settle or to stop. */
 const TIMEOUT_MS = 5_000
 
-type Check = (role: Role, sample: Sample, timeoutMs: number) => Promise<string | null>
+/** Why a check fails; null if it passes. */
+type Flaw = string | Pick<Finding, 'reason' | 'details'> | null
+type Check = (role: Role, sample: Sample, timeoutMs: number) => Promise<Flaw>
 
 const SUCCEEDS = 'reconcile succeeds'
 const STOPS = 'it stops when its signal is aborted'
@@ -37,9 +39,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   [SUCCEEDS]: async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       cluster.apply(sample.state).grant()
-      if (!(await finishesWithin(cluster.settled(), timeoutMs)))
-        return `it does not succeed: ${lastFailure(cluster) ?? 'it does not return'}`
-      return null
+      return await finishesWithin(cluster.settled(), timeoutMs) ? null : lastFailure(cluster, 'it does not succeed')
     }),
 
   'reconcile is idempotent after a restart': async (role, sample, timeoutMs) =>
@@ -98,7 +98,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
       cluster.apply(sample.state).grant()
       if (role.manifest.degraded === 'stop') return cluster.reconciled === 0 ? null : 'it works without a quorum'
       if (await finishesWithin(cluster.settled(), timeoutMs)) return null
-      return `it declares that it works without a quorum, and fails: ${lastFailure(cluster) ?? 'it does not return'}`
+      return lastFailure(cluster, 'it declares that it works without a quorum, and fails')
     })
 }
 
@@ -142,7 +142,7 @@ export async function conform (role: Role, timeoutMs = TIMEOUT_MS): Promise<read
         continue
       }
       const finding = await run(role, sample, timeoutMs).then(
-        reason => ({ check, sample: at, ok: reason === null, reason: reason ?? '' }),
+        flaw => ({ check, sample: at, ok: flaw === null, reason: '', ...typeof flaw === 'string' ? { reason: flaw } : flaw }),
         (error: unknown) => failedCheck(check, at, error)
       )
       isFailing ||= check === SUCCEEDS && !finding.ok
@@ -153,16 +153,18 @@ export async function conform (role: Role, timeoutMs = TIMEOUT_MS): Promise<read
 }
 
 /** The last error of `reconcile`, with the line that threw it. */
-function lastFailure ({ said }: Harness): string | undefined {
+function lastFailure ({ said }: Harness, what: string): Flaw {
   const last = said.findLast(one => one.type === 'failed')
-  return last?.at === undefined ? last?.message : `${last.message} (${last.at})`
+  if (last === undefined) return `${what}: it does not return`
+  const { message, at, stack } = last
+  return { reason: `${what}: ${message}${at === undefined ? '' : ` (${at})`}`, ...stack && { details: stack } }
 }
 
 async function withHarness (
   role: Role,
   { config = {}, secrets = {} }: Sample,
-  check: (cluster: Harness) => Promise<string | null>
-): Promise<string | null> {
+  check: (cluster: Harness) => Promise<Flaw>
+): Promise<Flaw> {
   const cluster = new Harness(role, { config, secrets })
   try {
     return await check(cluster)

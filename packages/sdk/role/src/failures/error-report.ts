@@ -36,7 +36,7 @@ export function errorReport (thrown: unknown): string {
 }
 
 /** An error, its causes, and the members of an `AggregateError`, each once. */
-function chainOf (thrown: unknown): readonly unknown[] {
+export function chainOf (thrown: unknown): readonly unknown[] {
   const chain = new Set([thrown])
   for (const error of chain) {
     if (chain.size >= ERRORS_MAX) break
@@ -47,8 +47,23 @@ function chainOf (thrown: unknown): readonly unknown[] {
   return [...chain].slice(0, ERRORS_MAX)
 }
 
+/** Of an object, only the properties that tell what went wrong. */
+function summaryOf (thrown: unknown): unknown {
+  if (Object(thrown) !== thrown) return thrown
+  const { name, code, message } = thrown as Readonly<Record<string, unknown>>
+  return Object.fromEntries(Object.entries({ name, code, message }).filter(([, value]) => isPlain(value)))
+}
+
+const isPlain = (value: unknown): value is string | number => typeof value === 'string' || typeof value === 'number'
+
+/** Such as `ECONNREFUSED`. */
+export function codeOf (error: unknown): string | number | undefined {
+  const { code } = Object(error) as { readonly code?: unknown }
+  return isPlain(code) ? code : undefined
+}
+
 function describe (error: unknown): string {
-  if (!isError(error)) return inspect(error, { depth: 0, breakLength: Infinity }).slice(0, MESSAGE_MAX)
+  if (!isError(error)) return inspect(summaryOf(error), { depth: 0, breakLength: Infinity }).slice(0, MESSAGE_MAX)
   const lines = String(error.stack ?? '').split('\n')
   const framesFrom = lines.findLastIndex(line => !isFrame(line)) + 1
   // The stack of a syntax error begins with the line of code. That of another error may predate its message.

@@ -1,10 +1,12 @@
 /** Makes the failures of a role fail its test soon, and with their stacks. */
-import { errorReport } from '../failures/error-report.ts'
+import { chainOf, codeOf, errorReport } from '../failures/error-report.ts'
+import { logEntry } from '../failures/log-entry.ts'
 import type { RunnerEvent } from '../runner/host.ts'
 import type { Runner } from '../runner/runner.ts'
+import { isProgrammingError, messageOf } from '../source-location.ts'
 
-/** A test may let `reconcile` fail for a moment, to see that it is retried. */
-const PATIENCE = { tries: 5, ms: 1_000 } as const
+/** A test may let `reconcile` fail for a moment, to see that it is retried, or start a server that takes a while. */
+const PATIENCE = { tries: 5, incurableMs: 1_000, ms: 10_000 } as const
 const REPORTS_MAX = 5
 
 /** The last errors that reach no test as an exception, such as those of actions and of `select`. */
@@ -22,8 +24,18 @@ function keep (report: string): void {
 
 /** Keep the stack of an event, to print it if the tests of this process fail. */
 export function keepStack (event: RunnerEvent): void {
-  if (!('stack' in event) || event.stack === undefined) return
-  keep(event.type === 'log' ? `${event.message}\n${event.stack}` : event.stack)
+  if (event.type === 'log') {
+    const { message, stack = event.stack } = logEntry(event.message, event.fields)
+    if (stack !== undefined) keep(`${message}\n${stack}`)
+  } else if ('stack' in event && event.stack !== undefined) keep(event.stack)
+}
+
+/** Whether waiting cannot help: the error is a mistake in the code, or repeats the last one and has no code. */
+function isIncurable (error: unknown, last: unknown): boolean {
+  const codes = chainOf(error).map(codeOf).filter(code => code !== undefined)
+  // Node gives codes such as ERR_INVALID_ARG_TYPE to mistakes, and `fetch` wraps a network error in a TypeError.
+  if (isProgrammingError(error)) return codes.every(code => String(code).startsWith('ERR_INVALID_'))
+  return codes.length === 0 && messageOf(error) === messageOf(last)
 }
 
 const keepUnhandled = (error: unknown): void => keep(`nothing handled this:\n${errorReport(error)}`)
@@ -56,10 +68,15 @@ export class FailureWatch {
    */
   async until (runner: Pick<Runner, 'settled'>): Promise<void> {
     const giveUp = new AbortController()
-    let sinceMs: number | null = null
+    /** Since when it fails, and since when waiting has seemed useless. */
+    let streak: { readonly error: unknown, readonly sinceMs: number, readonly incurableSinceMs: number } | null = null
     const listener = (error: unknown, tries: number): void => {
-      if (sinceMs === null || tries === 1) sinceMs = performance.now()
-      if (tries >= PATIENCE.tries && performance.now() - sinceMs >= PATIENCE.ms)
+      const nowMs = performance.now()
+      if (streak === null || tries === 1) streak = { error, sinceMs: nowMs, incurableSinceMs: nowMs }
+      const incurableSinceMs = isIncurable(error, streak.error) ? streak.incurableSinceMs : nowMs
+      streak = { ...streak, error, incurableSinceMs }
+      const isLate = nowMs - streak.sinceMs >= PATIENCE.ms || nowMs - incurableSinceMs >= PATIENCE.incurableMs
+      if (tries >= PATIENCE.tries && isLate)
         giveUp.abort(error instanceof Error ? error : new Error(`the role threw ${errorReport(error)}`))
     }
     this.#listeners.add(listener)

@@ -38,6 +38,13 @@ function refuse (path: string, what: string): never {
   ))
 }
 
+function refuseStrict (path: string): never {
+  throw new HivemindError(manifestError(
+    `kinds: ${path} uses strictObject, which cannot read a resource with a field of another version of the role. ` +
+    'Use object: the cluster refuses unknown fields anyway'
+  ))
+}
+
 const takesAnything = ({ _zod: { def } }: z.core.$ZodType): boolean => def.type === 'unknown' || def.type === 'any'
 
 function checksOf ({ _zod: { def } }: z.core.$ZodType): readonly Check[] {
@@ -68,8 +75,8 @@ function refuseOtherChecks (schema: z.core.$ZodType, path: string, levels: numbe
     }
     case 'object': {
       const { catchall, shape } = def
-      if (catchall !== undefined && !takesAnything(catchall) && catchall._zod.def.type !== 'never')
-        refuse(path, 'catchall')
+      if (catchall?._zod.def.type === 'never') refuseStrict(path)
+      if (catchall !== undefined && !takesAnything(catchall)) refuse(path, 'catchall')
       for (const [name, field] of Object.entries(shape)) refuseOtherChecks(field, `${path}.${name}`, levels - 1)
       return
     }

@@ -71,7 +71,9 @@ export const checkedResource = resource.extend({
   write: z.object({ isAdmin: z.boolean(), isRemoval: z.boolean(), before: resource.shape.definition })
     .partial().default({}),
   /** Whether the write depends on this answer, so that the role must not accept it unseen. */
-  isGuard: z.boolean().default(false)
+  isGuard: z.boolean().default(false),
+  /** The role's kinds as the log has them, with their retired fields. */
+  enabledKinds: z.array(z.object({ kind: z.string(), schema: z.unknown() })).default([])
 })
 const feed = z.object({
   topic, origin: id, boot: index, seq: index, at: z.number(), facts: z.record(z.string(), z.unknown())

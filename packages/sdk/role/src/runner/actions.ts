@@ -3,8 +3,10 @@ import { HivemindError, LIMITS } from '@hivemind/base'
 import type { ActionContext } from '../context/context.ts'
 import type { Role } from '../definition/definition.ts'
 import { errorOf } from '../errors.ts'
+import { failureEvent } from '../failures/log-entry.ts'
 import type { Origin } from '../protocol/messages.ts'
 import { programmingErrorMessage } from '../source-location.ts'
+import type { RunnerHost } from './host.ts'
 
 /** One attempt of an action of a task. */
 export interface ActionRequest extends Origin {
@@ -25,7 +27,7 @@ export const interrupted = (problem: string): ActionResult => ({ outcome: 'inter
 
 /** Run an action. Never rejects. */
 export async function runAction (
-  role: Role, act: ActionRequest, context: ActionContext<unknown>
+  role: Role, act: ActionRequest, context: ActionContext<unknown>, host: Pick<RunnerHost, 'emit'>
 ): Promise<ActionResult> {
   try {
     const result = checkResult(await role.act(act.action, act.input, context))
@@ -33,7 +35,7 @@ export async function runAction (
   } catch (error) {
     const problem = truncateText(programmingErrorMessage(error))
     if (context.signal.aborted) return interrupted(problem)
-    context.log('error', `action ${act.action} of task ${act.task} failed`, { error })
+    host.emit(failureEvent(`action ${act.action} of task ${act.task} failed`, error))
     return { outcome: 'failed', result: null, problem }
   }
 }

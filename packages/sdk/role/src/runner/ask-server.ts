@@ -69,8 +69,8 @@ export class AskServer {
       case OFFER_SLEEP: return await this.#runner.consentToSleep()
       case CHECK_RESOURCE: {
         await new Promise(resolve => setImmediate(resolve)) // The role works on the state that came before.
-        const { write, isGuard, ...resource } = checkedResource.parse(input)
-        return await this.#runner.checkResource(resource, write, isGuard)
+        const { write, isGuard, enabledKinds, ...resource } = checkedResource.parse(input)
+        return await this.#runner.checkResource(resource, write, isGuard, enabledKinds)
       }
     }
     const cancel = new AbortController()

@@ -13,7 +13,6 @@ import { withKinds } from '../context/typed-resources.ts'
 import { makePropose, makeProposeAll } from '../context/writes.ts'
 import type { Role } from '../definition/definition.ts'
 import { errorOf } from '../errors.ts'
-import { logEntry } from '../failures/log-entry.ts'
 import { describeIssue } from '../manifest/manifest.ts'
 import { SERVICES } from '../state/services.ts'
 import type { ResourceRow } from '../state/state.ts'
@@ -60,7 +59,7 @@ export function makeContext (role: Role, host: RunnerHost, call: Call): Context<
     membership: makeMembership(role.manifest, signal, request),
     broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, async input =>
       await request('broadcast', input)),
-    log: (level, message, fields = {}) => emit({ type: 'log', level, ...logEntry(message, fields) }),
+    log: (level, message, fields = {}) => emit({ type: 'log', level, message, fields }),
     report (text) {
       progress()
       if (!signal.aborted) emit({ type: 'report', text: text.slice(0, 256) })

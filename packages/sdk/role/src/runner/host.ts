@@ -15,7 +15,7 @@ import type { Ask } from '../definition/asks.ts'
 import type { ProposedChange } from '../definition/losses.ts'
 import { errorFrom, roleError } from '../errors.ts'
 import type { Trace } from '../failures/error-report.ts'
-import type { LogEntry } from '../failures/log-entry.ts'
+import type { LogEvent } from '../failures/log-entry.ts'
 import type { WithDefaults } from '../kinds/defaults.ts'
 import { type AskTerms, AUDITED_MAX, type Origin } from '../protocol/messages.ts'
 import type { Cluster, LogPosition, ResourceRow, RoleFact, Self } from '../state/state.ts'
@@ -31,7 +31,7 @@ export type RunnerEvent =
   /** An ask that changes something begins. */
   | Origin & { readonly type: 'asked', readonly ask: string, readonly about: string }
   | { readonly type: 'report', readonly text: string }
-  | LogEntry & { readonly type: 'log', readonly level: 'debug' | 'info' | 'warn' | 'error' }
+  | LogEvent
 
 export interface RunnerHost {
   readonly self: Self

@@ -11,6 +11,7 @@ import type { Role } from '../definition/definition.ts'
 import type { ReleaseReason, ResourceVerdict, ResourceWrite } from '../definition/hooks.ts'
 import { roleError } from '../errors.ts'
 import { errorReport, traceOf } from '../failures/error-report.ts'
+import { failureEvent } from '../failures/log-entry.ts'
 import { defaultsOf, type WithDefaults } from '../kinds/defaults.ts'
 import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
 import {
@@ -30,6 +31,7 @@ import { type Call, makeContext } from './context-factory.ts'
 import {
   type AskCaller, attributingHost, auditAsk, defaultingHost, hostForAsk, type RunnerHost, type RunnerInput
 } from './host.ts'
+import { type EnabledKinds, hasRetiredFields, refusalByKinds } from './kind-checks.ts'
 import { Alarm, Timetable } from './timetable.ts'
 
 const RETRY_MS = 100
@@ -204,7 +206,7 @@ export class Runner {
     try {
       await release.run(reason, context, { isNodeRemoved })
     } catch (error) {
-      context.log('error', `release (${reason}) failed: ${locatedMessage(error)}`.slice(0, 2_000), { error })
+      this.#host.emit(failureEvent(`release (${reason}) failed: ${locatedMessage(error)}`.slice(0, 2_000), error))
     }
   }
 
@@ -217,11 +219,14 @@ export class Runner {
   async checkResource (
     resource: ResourceRow,
     given?: ResourceWrite,
-    isGuard = false
+    isGuard = false,
+    enabled: EnabledKinds = []
   ): Promise<ResourceVerdict | false> {
     const { checkResource } = this.#role
     const { self, config } = this.#host
-    if (checkResource === undefined) return false
+    const refusal = refusalByKinds(this.#role, enabled, resource, given)
+    if (refusal !== null) return refusal
+    if (checkResource === undefined) return hasRetiredFields(this.#role, enabled) ? null : false
     const before = given?.before && this.#withDefaults({ kind: resource.kind, definition: given.before }).definition
     const write = before === undefined ? given : { ...given, before }
     if (isGuard) {
@@ -260,7 +265,7 @@ export class Runner {
     } catch (error) {
       if (isProgrammingError(error) && performance.now() - this.#askFailedAt >= ASK_FAILURE_MS) {
         this.#askFailedAt = performance.now()
-        context.log('error', `ask ${name} failed`, { error })
+        this.#host.emit(failureEvent(`ask ${name} failed`, error))
       }
       throw askError(error)
     }
@@ -277,8 +282,8 @@ export class Runner {
     if (input === null) return interrupted('the role is not held here')
     const signal = AbortSignal.any([this.#abortController.signal, cancel])
     const context = this.#context(input, signal, { cause: `task ${act.task}`, host: attributingHost(this.#host, act) })
-    const acting = runAction(this.#role, act, Object.assign(context, { task: act.task, attempt: act.attempt }))
-    return await this.#track(acting)
+    const terms = { task: act.task, attempt: act.attempt }
+    return await this.#track(runAction(this.#role, act, Object.assign(context, terms), this.#host))
   }
 
   /**

@@ -39,11 +39,19 @@ t.test('a report leaves out the other properties of an error, and ends at a cycl
   t.equal(errorReport(error), 'Error: 401')
 })
 
-t.test('an error in a field is logged with its stack, also a nested one', async t => {
-  const error = thrownAt(new Error('no'), 'run (/opt/role/index.ts:3:1)')
+t.test('of a cause that is no error, a report has only the name, the code and the message', async t => {
+  const cause = { code: 401, message: 'denied', password: 's3cret' }
+  t.equal(errorReport(thrownAt(new Error('no', { cause }))), "Error: no\ncaused by: { code: 401, message: 'denied' }")
+  t.equal(errorReport(['s3cret']), '{}')
+})
+
+t.test('an error in a field is logged with its code and stack, and without what its toJSON tells', async t => {
+  const toJSON = (): object => ({ headers: { Authorization: 'Bearer s3cret' } })
+  const error = Object.assign(thrownAt(new Error('no'), 'run (/opt/role/index.ts:3:1)'), { code: 'EIO', toJSON })
+  const told = { message: 'no', code: 'EIO' }
   const stack = 'Error: no\n    at run (/opt/role/index.ts:3:1)'
-  t.strictSame(logEntry('x', { error, id: 1n }), { message: 'x', fields: { id: '1' }, stack })
-  t.strictSame(logEntry('x', { tried: [error] }), { message: 'x', fields: { tried: ['no'] }, stack })
+  t.strictSame(logEntry('x', { error, id: 1n }), { message: 'x', fields: { error: told, id: '1' }, stack })
+  t.strictSame(logEntry('x', { tried: [error] }), { message: 'x', fields: { tried: [told] }, stack })
 })
 
 t.test('the agent accepts whatever a role logs', async t => {

@@ -23,7 +23,6 @@ t.test('each check of a field reaches the log', async t => {
     [z.array(z.int()).length(2).readonly(), { type: 'array', items: { type: 'integer' }, minItems: 2, maxItems: 2 }],
     [z.array(z.unknown()), { type: 'array' }],
     [z.object({ port: z.int().default(80) }), { ...closed, properties: { port } }],
-    [z.strictObject({}), { ...closed, properties: {} }],
     [z.looseObject({}), { type: 'object', properties: {} }],
     [z.record(z.string(), z.unknown()), { type: 'object' }]
   ]
@@ -53,6 +52,7 @@ t.test('a check that the log cannot make is refused with its field and its name'
     [z.record(z.string(), z.int()), 'field uses a record'],
     [z.record(z.string().max(1), z.unknown()), 'field uses a record'],
     [z.object({}).catchall(z.int()), 'field uses catchall'],
+    [z.array(z.strictObject({})), 'field[] uses strictObject'],
     [tree, 'child uses more than 8 levels']
   ]
   for (const [field, message] of cases)

@@ -9,6 +9,7 @@ import { type Consumer, type ConsumerSpec, consumerAt, fenceOf, type Role } from
 import type { ConsumerCall, FromAgent, FromRole } from '@hivemind/role/protocol'
 import { type ConsumerStatus, STALLED_MS } from '../process/local-status.ts'
 import { type NodeServices, roleDirectory } from '../process/node-services.ts'
+import { failureFields } from '../reach/message-log.ts'
 import { localCheckpoints, loggedCheckpoints } from './checkpoints.ts'
 import { type CallOutcome, type ConsumingRole, Delivery } from './delivery.ts'
 
@@ -130,7 +131,8 @@ export class RoleConsumers {
       events, nowMs: this.#host.nowMs, end: () => appliedIndex.value,
       record: () => consumerAt(control(), role, name, self.id),
       checkpoints: role.holders === 0 ? localCheckpoints(file, events) : loggedCheckpoints(this.#node, fence),
-      warn: (message, stack) => log.warn({ role: role.id, ...stack && { stack } }, `consumer ${name}: ${message}`),
+      warn: (message, stack) =>
+        log.warn({ role: role.id, ...failureFields({ stack }) }, `consumer ${name}: ${message}`),
       role: {
         ...this.#host,
         resume: async () => await this.#call({ type: 'resume', ...about() }, null),

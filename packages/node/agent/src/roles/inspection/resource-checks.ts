@@ -6,7 +6,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HivemindError, SharedLimit } from '@hivemind/base'
-import { operatorRightsOf } from '@hivemind/catalogue'
+import { operatorRightsOf, shippedRoleAt } from '@hivemind/catalogue'
 import type { Role } from '@hivemind/control'
 import { CHECK_RESOURCE, type ResourceRow, type ResourceVerdict } from '@hivemind/role/protocol'
 import { ROLE_SHARES } from '../../calls/shares.ts'
@@ -30,6 +30,10 @@ type Answer = ResourceVerdict | false
 /** A role that only watches a kind must not get to write it with the rights of a caller. */
 const ownsKind = ({ kinds = [], proposes }: Role, name: string): boolean =>
   kinds.some(({ kind }) => kind === name) && proposes.resources.includes(name)
+
+/** Only the kinds of a team's role keep the fields that its code has dropped. */
+const kindsOf = ({ kinds, source }: Role): { readonly enabledKinds?: Role['kinds'] } =>
+  kinds === undefined || shippedRoleAt(source) !== undefined ? {} : { enabledKinds: kinds }
 
 const hasCode = (error: unknown, code: string): boolean => error instanceof HivemindError && error.code === code
 
@@ -83,7 +87,7 @@ export class ResourceChecks {
     const { isAdmin, isRemoval, actor, guard, deadlineMs } = terms
     const isGuard = role.id === guard
     const before = this.#control().resources.get(resource.id)?.definition
-    const input = { ...resource, isGuard, write: { isAdmin, before, ...isRemoval && { isRemoval } } }
+    const input = { ...resource, ...kindsOf(role), isGuard, write: { isAdmin, before, ...isRemoval && { isRemoval } } }
     const endMs = performance.now() + (isGuard ? deadlineMs * GUARD_SHARE : CHECK_MS)
     let holder = this.#running.get(role.id)
     for (let pauseMs = BUSY_MS; ; pauseMs = Math.min(2 * pauseMs, BUSY_MS_MAX)) {

@@ -22,6 +22,7 @@ import { RunningTime } from '../../os/time.ts'
 import type { Account } from '../../processes/account.ts'
 import { SYSTEM_PATH, setChildPriority, spawnChild } from '../../processes/spawn.ts'
 import { Watchdog, type WatchdogOutcome } from '../../processes/watchdog.ts'
+import { failureFields } from '../reach/message-log.ts'
 import { HangDetector, threadStateOf } from './hang-detector.ts'
 
 export interface RoleProcessOptions {
@@ -352,5 +353,5 @@ export function logMessage (
   { level, message, fields, stack }: FromRole & { readonly type: 'log' }
 ): void {
   const write = level === 'warn' || level === 'error' ? log.warn : log.info
-  write.call(log, { ...fields, role, ...stack && { stack }, ...level === 'error' && { isError: true } }, message)
+  write.call(log, { ...fields, role, ...failureFields({ stack, isError: level === 'error' }) }, message)
 }

@@ -16,8 +16,16 @@ const STACK_MAX = 8_000
 /** The fields that the agent's log hides as well. */
 const SECRET_FIELDS: ReadonlySet<string> = new Set(['token', 'secret', 'authorization'])
 
+/** A role may give its fields any name, so what the agent tells about an error has a key that is no name. */
+const FAILURE = Symbol('failure')
+
+interface Failure { readonly stack?: string | undefined, readonly isError?: boolean }
+
+/** Add it to the fields of a message. */
+export const failureFields = (failure: Failure): object => ({ [FAILURE]: failure })
+
 type RoleLog = Pick<Logger, 'info' | 'warn'>
-type Fields = Readonly<Record<string, unknown>>
+type Fields = Readonly<Record<string, unknown>> & { readonly [FAILURE]?: Failure }
 type Listener = (role: string, message: RoleMessage) => void
 
 export interface MessageQuery {
@@ -39,9 +47,11 @@ export class MessageLog {
 
   /** A log that writes to the given one, and keeps here what has the field `role`. */
   beside (log: RoleLog): RoleLog {
-    const writer = (level: RoleMessage['level']) => (fields: unknown, message?: string): void => {
-      log[level](fields, message)
-      this.#append(level, Object(fields) as Fields, message ?? '')
+    const writer = (level: RoleMessage['level']) => (given: unknown, message?: string): void => {
+      const fields = Object(given) as Fields
+      const stack = fields[FAILURE]?.stack
+      log[level](stack === undefined ? given : { stack, ...fields }, message)
+      this.#append(level, fields, message ?? '')
     }
     return { info: writer('info'), warn: writer('warn') }
   }
@@ -74,11 +84,9 @@ export class MessageLog {
 }
 
 /** A stack follows its message, indented. */
-export function messageOf (level: RoleMessage['level'], all: Fields, message: string): RoleMessage {
-  const { isError, stack, ...others } = all
-  const text = typeof stack === 'string'
-    ? `${textOf(message, others)}\n${stack.slice(0, STACK_MAX).replace(/^/gm, '  ')}`
-    : textOf(message, { ...others, stack })
+function messageOf (level: RoleMessage['level'], fields: Fields, message: string): RoleMessage {
+  const { isError, stack } = fields[FAILURE] ?? {}
+  const text = textOf(message, fields) + (stack ? `\n${stack.slice(0, STACK_MAX).replace(/^/gm, '  ')}` : '')
   return { at: new Date().toISOString(), level, text, ...isError === true && { isError } }
 }
 

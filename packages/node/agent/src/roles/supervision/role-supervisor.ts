@@ -21,6 +21,7 @@ import type { NodeServices } from '../process/node-services.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { RoleProcess } from '../process/role-process.ts'
 import { type DesiredState, StateSender } from '../process/state-updates.ts'
+import { failureFields } from '../reach/message-log.ts'
 import { BroadcastDelivery } from '../requests/broadcast-delivery.ts'
 import { ProgressWatch } from './progress-watch.ts'
 import { RoleMessages, type RoleSupervisorOptions } from './role-messages.ts'
@@ -461,7 +462,7 @@ export class RoleSupervisor {
   }
 
   #warn (message: string, stack?: string): void {
-    this.#options.log.warn({ role: this.#desired.role.id, ...stack && { stack } }, message)
+    this.#options.log.warn({ role: this.#desired.role.id, ...failureFields({ stack }) }, message)
   }
 
   #handleExit (reason: string): void {
