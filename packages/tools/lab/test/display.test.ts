@@ -3,6 +3,8 @@ import type { ErrorDetails } from '@hivemind/base'
 import t from 'tap'
 import { Display } from '../src/role-dev/display.ts'
 
+const refusal = (message: string, hint: string): ErrorDetails => ({ code: 'HIVE_ROLE_KIND', message, hint }) as never
+
 function started (): { readonly display: Display, readonly lines: readonly string[] } {
   const lines: string[] = []
   const display = new Display({
@@ -20,7 +22,7 @@ t.test('messages, reports and refusals name the cluster of role dev', async t =>
   const text = "it can't be read; run hivemind resource change, if that's right"
   display.notice({ type: 'message', role: 'r', message: { at: '', level: 'info', text } })
   display.notice({ type: 'report', role: 'r', text })
-  display.refused({ code: 'HIVE_ROLE_KIND', message: text, hint: 'hivemind kind show' } as ErrorDetails)
+  display.refused(refusal(text, 'hivemind kind show'))
   t.equal(lines.length, 4)
   for (const line of lines) t.match(line, /hivemind --data-dir \/lab (resource change|kind show)/)
 })
@@ -28,6 +30,6 @@ t.test('messages, reports and refusals name the cluster of role dev', async t =>
 t.test('quoted text stays as it is', async t => {
   const { display, lines } = started()
   const quoted = String.raw`-d '{"a":"it'\''s hivemind x"}' {"b":"\" hivemind y"} 'or hivemind z'`
-  display.refused({ code: 'HIVE_ROLE_KIND', message: '', hint: `Run: hivemind a ${quoted} && hivemind b` } as ErrorDetails)
+  display.refused(refusal('', `Run: hivemind a ${quoted} && hivemind b`))
   t.equal(lines[1], `Run: hivemind --data-dir /lab a ${quoted} && hivemind --data-dir /lab b`)
 })
