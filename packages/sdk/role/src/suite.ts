@@ -142,7 +142,7 @@ export async function conform (role: Role, timeoutMs = TIMEOUT_MS): Promise<read
         continue
       }
       const finding = await run(role, sample, timeoutMs).then(
-        flaw => ({ check, sample: at, ok: flaw === null, reason: '', ...typeof flaw === 'string' ? { reason: flaw } : flaw }),
+        flaw => ({ check, sample: at, ok: flaw === null, ...reasonOf(flaw) }),
         (error: unknown) => failedCheck(check, at, error)
       )
       isFailing ||= check === SUCCEEDS && !finding.ok
@@ -151,6 +151,9 @@ export async function conform (role: Role, timeoutMs = TIMEOUT_MS): Promise<read
   }
   return findings
 }
+
+const reasonOf = (flaw: Flaw): Pick<Finding, 'reason' | 'details'> =>
+  typeof flaw === 'string' ? { reason: flaw } : flaw ?? { reason: '' }
 
 /** The last error of `reconcile`, with the line that threw it. */
 function lastFailure ({ said }: Harness, what: string): Flaw {

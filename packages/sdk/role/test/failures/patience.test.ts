@@ -47,5 +47,6 @@ t.test('the harness has what a role has logged as it was given', async t => {
   const cluster = harness(roleWith((_, { log }) => log('warn', 'x', fields))).grant()
   await cluster.settled()
   await cluster.stop()
-  t.strictSame(cluster.said.filter(({ type }) => type === 'log'), [{ type: 'log', level: 'warn', message: 'x', fields }])
+  const logged = cluster.said.filter(({ type }) => type === 'log')
+  t.strictSame(logged, [{ type: 'log', level: 'warn', message: 'x', fields }])
 })

@@ -11,11 +11,11 @@ const FIRST = defineKind('job', {
   port: z.int(), command: z.string().optional(), steps: steps(z.object({ id: z.int(), user: z.string().optional() }))
 })
 const SECOND = defineKind('job', { port: z.int(), steps: steps(z.object({ id: z.int() })) })
-const common = { name: 'jobs', version: '1.0.0', holders: 'every', config: z.object({}), select: () => null } as const
-const first = defineRole({ ...common, kinds: [FIRST], reconcile () {} })
-const typed = defineRole({ ...common, kinds: [SECOND], watches: { resources: [SECOND] }, reconcile () {} })
+const jobs = { name: 'jobs', version: '1.0.0', holders: 'every', config: z.object({}), select: () => null } as const
+const enabled = defineRole({ ...jobs, kinds: [FIRST], reconcile () {} }).manifest.kinds
+const typed = defineRole({ ...jobs, kinds: [SECOND], watches: { resources: [SECOND] }, reconcile () {} })
 const untyped = defineRole({
-  ...common, kinds: Object.fromEntries(typed.manifest.kinds.map(({ kind, schema }) => [kind, schema])),
+  ...jobs, kinds: Object.fromEntries(typed.manifest.kinds.map(({ kind, schema }) => [kind, schema])),
   watches: { resources: ['job'] }, reconcile () {}
 })
 
@@ -28,7 +28,7 @@ function runnerOf (t: Test, role: Role): Runner {
 for (const [name, role] of Object.entries({ defineKind: typed, 'a JSON Schema': untyped })) {
   t.test(`only an admin sets a retired field of a kind from ${name}`, async t => {
     const verdictOn = async (fields: ResourceRow['definition'], write: ResourceWrite = {}): Promise<unknown> =>
-      await runnerOf(t, role).checkResource(row('job', 'one', { port: 1, ...fields }), write, false, first.manifest.kinds)
+      await runnerOf(t, role).checkResource(row('job', 'one', { port: 1, ...fields }), write, false, enabled)
     const before = { port: 2, command: 'ls', steps: [{ id: 1, user: 'root' }, { id: 2, user: 'web' }] }
     t.match(await verdictOn({ command: 'ls' }), /^command: .*only an admin/)
     t.match(await verdictOn({ command: 'rm' }, { before }), /^command: /)

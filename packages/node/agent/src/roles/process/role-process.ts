@@ -22,7 +22,7 @@ import { RunningTime } from '../../os/time.ts'
 import type { Account } from '../../processes/account.ts'
 import { SYSTEM_PATH, setChildPriority, spawnChild } from '../../processes/spawn.ts'
 import { Watchdog, type WatchdogOutcome } from '../../processes/watchdog.ts'
-import { failureFields } from '../reach/message-log.ts'
+import { failureFields } from './failure-fields.ts'
 import { HangDetector, threadStateOf } from './hang-detector.ts'
 
 export interface RoleProcessOptions {

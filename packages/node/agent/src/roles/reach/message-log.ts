@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import type { RoleMessage } from '@hivemind/api'
 import { NAMES } from '@hivemind/base'
 import type { Logger } from '../../os/logging.ts'
+import { FAILURE, type Failure } from '../process/failure-fields.ts'
 
 /** The file before it is kept too. Both fit into one answer to another node. */
 const FILE_BYTES_MAX = 256 * 1024
@@ -15,14 +16,6 @@ const TEXT_MAX = 4_000
 const STACK_MAX = 8_000
 /** The fields that the agent's log hides as well. */
 const SECRET_FIELDS: ReadonlySet<string> = new Set(['token', 'secret', 'authorization'])
-
-/** A role may give its fields any name, so what the agent tells about an error has a key that is no name. */
-const FAILURE = Symbol('failure')
-
-interface Failure { readonly stack?: string | undefined, readonly isError?: boolean }
-
-/** Add it to the fields of a message. */
-export const failureFields = (failure: Failure): object => ({ [FAILURE]: failure })
 
 type RoleLog = Pick<Logger, 'info' | 'warn'>
 type Fields = Readonly<Record<string, unknown>> & { readonly [FAILURE]?: Failure }
