@@ -5,7 +5,7 @@ import { supportsAdminTargets } from './compat.ts'
 import type { Config } from './config.ts'
 import type { GuardedView, TargetGuard } from './instances/target-guard.ts'
 import { pathProblem, permissionProblem } from './routes/permissions.ts'
-import { filedUsersProblem, withAdminRules } from './routes/protection.ts'
+import { filedUsersProblem, withAdminRules, withOperatorRules } from './routes/protection.ts'
 import { type Route, readRoute, validRoute } from './routes/route.ts'
 import { addedServers, guardedChanges, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
 import { readShadow, targetsOf } from './selection/shadows.ts'
@@ -39,10 +39,12 @@ export function checkResource (
   const refusal = isAdmin === true ? null : guard.changeProblem(after, present, targetRule) ?? shieldProblem
   if (refusal !== null) return refusal
   const mayChoose = isAdmin === true && supportsAdminTargets(targetRule) && !('host' in after && isStream(after))
-  if (!mayChoose) return writeProblem(after, present, targetRule) ?? { definition }
+  const changed = guardedChanges(after, present)
+  const unchosen = isAdmin === true ? definition : withOperatorRules(definition, changed)
+  if (!mayChoose) return writeProblem(after, present, targetRule) ?? { definition: unchosen }
   const chosen = withChosenTargets(definition, after, addedServers(after, present).map(({ text }) => text))
   if (row.kind !== ROUTE.name || !view.canMarkRules) return { definition: chosen }
-  return { definition: withAdminRules({ ...row, definition: chosen }, guardedChanges(after, present)) }
+  return { definition: withAdminRules({ ...row, definition: chosen }, changed) }
 }
 
 function readShadowTargets (row: ResourceRow): Targets | string {

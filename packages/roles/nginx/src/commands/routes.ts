@@ -21,10 +21,10 @@ import { hostsOverlap, routeNameOf, uniqueKeyOf } from '../routes/match.ts'
 import { pathProblem, permissionProblem } from '../routes/permissions.ts'
 import {
   entryOf, laxerRouteNotes, resetDefinition, returningLine, withAdminRules, withAllowOwner, withFiledRules,
-  withInheritedAccess, withKeptRules
+  withInheritedAccess, withKeptRules, withOperatorRules
 } from '../routes/protection.ts'
 import { definitionText, type Route, readRoute, settings, validRoute } from '../routes/route.ts'
-import { addedServers, withChosenTargets } from '../routes/target-rule.ts'
+import { addedServers, guardedChanges, withChosenTargets } from '../routes/target-rule.ts'
 import { checkUsers } from '../secrets/user-files.ts'
 import { natNotes } from '../selection/nat.ts'
 import type { View } from '../view.ts'
@@ -99,7 +99,7 @@ function changedBy (row: ResourceRow, fields: Definition, { guard }: WebProxy, c
   const problem =
     guard.changeProblem(after, present, view.targetRule) ?? guard.shieldProblem({ row, before: present, after }, view)
   if (problem !== null) throw new Error(problem)
-  return definition
+  return withOperatorRules(definition, guardedChanges(after, present))
 }
 
 /** @throws when no node could use the route, the caller may not have its targets, or nginx refuses it on this node */

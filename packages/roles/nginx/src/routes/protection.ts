@@ -65,6 +65,10 @@ export const ADMIN_RULES = 'nginx.admin-rules/1'
 /** The fields that decide whom a route keeps from which path. */
 const RULE_FIELDS = ['path', 'auth', 'allow', 'directives']
 
+const setsRules = (fields: readonly string[]): boolean => RULE_FIELDS.some(name => fields.includes(name))
+
+const withoutMark = ({ adminRules: _mark, ...others }: Definition): Definition => others
+
 const answersItself = ({ directives }: Route): boolean => directives.some(([name]) => name === 'return')
 
 /**
@@ -76,11 +80,15 @@ const answersItself = ({ directives }: Route): boolean => directives.some(([name
 export function withAdminRules (row: Pick<ResourceRow, 'tags' | 'definition'>, written: readonly string[]): Definition {
   const route = readRoute({ id: '', name: '', definition: row.definition })
   if (typeof route === 'string' || isDeployed(row)) return row.definition
-  if (!RULE_FIELDS.some(name => written.includes(name))) return row.definition
-  const { adminRules: _before, ...others } = row.definition
+  if (!setsRules(written)) return row.definition
+  const others = withoutMark(row.definition)
   const mayShield = route.path !== '/' && (isRestricted(entryOf(route).access) || answersItself(route))
   return mayShield ? { ...others, adminRules: true } : others
 }
+
+/** The definition after an operator's write. Rules that an operator has changed are no longer those of an admin. */
+export const withOperatorRules = (definition: Definition, changed: readonly string[]): Definition =>
+  setsRules(changed) ? withoutMark(definition) : definition
 
 /** Whether a route keeps clients from a path of a more general one, with access rules of its own or with `return`. */
 export function shields (route: Route, general: Route): boolean {

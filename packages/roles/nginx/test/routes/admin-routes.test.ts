@@ -4,6 +4,7 @@ import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { config } from '../../src/config.ts'
 import { role } from '../../src/index.ts'
+import { WebProxy } from '../../src/proxy.ts'
 import { readRoute } from '../../src/routes/route.ts'
 import { selectView } from '../../src/view.ts'
 
@@ -154,9 +155,23 @@ t.test('a direct write marks the rules of a path only if an admin sets them, aft
   t.equal(markAfter(undefined, { allow: undefined, directives: ['return 403'] }), true)
   t.equal(markAfter(OFFICE, { allow: ['10.1.0.0/16'] }), true)
   t.equal(markAfter(marked, { rate: '5/s' }, { isAdmin: false }), true, 'a client need not know the field')
+  t.equal(markAfter(marked, { allow: ['10.1.0.0/16'] }, { isAdmin: false }), undefined, 'an operator has set these')
   t.equal(markAfter(OFFICE, { cache: '1m' }), undefined, 'the rules are still those of an operator')
   t.equal(markAfter(marked, { allow: undefined }), undefined)
   t.equal(markAfter(undefined, { path: '/' }), undefined)
   for (const terms of [{ isAdmin: false }, { canMarkRules: false }, { tags: { 'hivemind-service': 'web' } }])
     t.equal(markAfter(undefined, {}, terms), undefined, JSON.stringify(terms))
+})
+
+t.test('rules that an operator changes before they protect anything are no longer those of an admin', async t => {
+  t.capture(WebProxy.prototype, 'testRoute', async () => null) // It would run nginx in the working directory.
+  const cluster = harness({ ...role, reconcile: async () => {} }, { config: {} }).grant()
+  t.teardown(async () => await cluster.stop())
+  cluster.apply({ resources: [rowOf('office', { ...OFFICE, adminRules: true })] })
+  async function markAfter (change: object): Promise<unknown> {
+    await cluster.ask('route-change', { route: 'office', ...change }, { asker: { permission: 'operator' } })
+    return Object(await cluster.ask('route-show', { route: 'office' })).adminRules
+  }
+  t.equal(await markAfter({ rate: '5/s', allow: OFFICE.allow }), true)
+  t.equal(await markAfter({ allow: ['10.1.0.0/16'] }), undefined)
 })
