@@ -33,12 +33,25 @@ const declaresSize = ({ body }: Content): boolean =>
 const concernsShutOut = ({ type, body }: Content): boolean =>
   type === 'member-readmitted' || (type === 'epoch-bumped' && Object(body).absent !== undefined)
 
-/** Whether an entry is about consumers, or gives a role some. Members of 0.1.5 would store the role without them. */
-function concernsConsumers ({ type, body }: Content): boolean {
-  if (type === 'role-enabled' || type === 'role-update-begun') return Object(body).consumes !== undefined
-  if (type !== 'processes-added') return type.startsWith('consumer-')
+/** The manifests that an entry gives to roles. */
+function manifestsIn ({ type, body }: Content): ReadonlyArray<Partial<RoleSpec>> {
+  if (type === 'role-enabled' || type === 'role-update-begun') return [Object(body)]
   const { enables } = Object(body)
-  return Array.isArray(enables) && enables.some(role => Object(role).consumes !== undefined)
+  return type === 'processes-added' && Array.isArray(enables) ? enables.map(role => Object(role)) : []
+}
+
+/** Whether an entry is about consumers, or gives a role some. Members of 0.1.5 would store the role without them. */
+const concernsConsumers = (entry: Content): boolean =>
+  entry.type.startsWith('consumer-') || manifestsIn(entry).some(({ consumes }) => consumes !== undefined)
+
+/** With these capabilities, shipped roles write fields that their code of 0.1.5 refuses or leaves out of date. */
+const RULE_OWNER_CAPABILITIES = ['nginx.admin-rules/1', 'deployer.rule-owners/1']
+
+const RULE_OWNERS: Addition = {
+  name: 'recording who has set the access rules of a route',
+  since: '0.1.6',
+  isIn: entry => manifestsIn(entry)
+    .some(({ performs }) => Array.isArray(performs) && performs.some(one => RULE_OWNER_CAPABILITIES.includes(one)))
 }
 
 /** Whether an entry has a field for the failover of tasks, which members of 0.1.5 would ignore. */
@@ -77,7 +90,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'choosing who may use hivemind-lite', since: '0.1.3', isIn: changesSetting('lite.access') },
   { name: 'shutting out absent nodes', since: '0.1.4', isIn: concernsShutOut },
   { name: 'a role that consumes events', since: '0.1.6', isIn: concernsConsumers },
-  TASK_FAILOVER
+  TASK_FAILOVER,
+  RULE_OWNERS
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */
@@ -92,6 +106,10 @@ const namesBehind = ({ members }: Members, since: string): string[] =>
 export const everyoneRuns = (control: Members, release: string): boolean => namesBehind(control, release).length === 0
 
 export const supportsTaskFailover = (control: Members): boolean => everyoneRuns(control, TASK_FAILOVER.since)
+
+/** The capabilities that a manifest must not have until every member is upgraded. */
+export const heldBackCapabilities = (control: Members): readonly string[] =>
+  everyoneRuns(control, RULE_OWNERS.since) ? [] : RULE_OWNER_CAPABILITIES
 
 export const heldBack = (control: Members, additions = ADDITIONS): readonly HeldBack[] => additions
   .map(({ name, since }) => ({ name, since, behind: namesBehind(control, since) }))

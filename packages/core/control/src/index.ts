@@ -18,7 +18,7 @@ export {
 } from './access/tokens.ts'
 export { EVENT_NAME, eventIn } from './cluster/events.ts'
 export { lostMembers, nextLineage } from './cluster/recovery.ts'
-export { checkUnderstood, everyoneRuns, type HeldBack, heldBack, isTooOld } from './compat.ts'
+export { checkUnderstood, everyoneRuns, type HeldBack, heldBack, heldBackCapabilities, isTooOld } from './compat.ts'
 export { NOT_RUN_NOTE, resolveJobTask } from './cron/jobs.ts'
 export { GRACE_MS, jitterOf, nextCronTick } from './cron/next-tick.ts'
 export { lastFinished, runsIn } from './cron/runs.ts'

@@ -6,7 +6,7 @@ import { errorOf } from '@hivemind/api'
 import { HivemindError, isOlder, type NodeId } from '@hivemind/base'
 import { OLD_WORDS, shippedRoleAt, shippedRoleOf } from '@hivemind/catalogue'
 import {
-  type Control, errorOf as controlErrorOf, everyoneRuns, type Role, type RoleSpec, type SecretKey
+  type Control, errorOf as controlErrorOf, everyoneRuns, heldBackCapabilities, type Role, type RoleSpec, type SecretKey
 } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
 import type { ClusterProblem } from '@hivemind/role/protocol'
@@ -40,15 +40,17 @@ export const tellsProgress = ({ members }: Members, id: NodeId): boolean =>
  * The manifest with which a role is enabled or updated. Every node is sent the resources that this manifest watches,
  * and a shipped role may declare that its code of earlier releases fails on some of them. While a member runs such a
  * release, the role watches only the kinds that are safe, and lacks the capabilities that need the others.
- * `upgrade finish` adds both.
+ * It also lacks those with which it would write what a member misreads. `upgrade finish` adds them all.
  */
-export function forAllMembers<Spec extends Pick<RoleSpec, 'watches'>> (
+export function forAllMembers<Spec extends Pick<RoleSpec, 'performs' | 'watches'>> (
   { members }: Members, name: string, source: Role['source'], spec: Spec
 ): Spec {
   const limit = shippedRoleOf(name, source)?.compat?.manifests
     ?.find(({ releases }) => [...members.values()].some(({ version }) => releases.includes(version)))
-  if (limit === undefined) return spec
-  return { ...spec, performs: [...limit.performs], watches: { ...spec.watches, resources: [...limit.resources] } }
+  const heldBack = heldBackCapabilities({ members })
+  const performs = (limit ?? spec).performs.filter(capability => !heldBack.includes(capability))
+  if (limit === undefined) return { ...spec, performs }
+  return { ...spec, performs, watches: { ...spec.watches, resources: [...limit.resources] } }
 }
 
 /**

@@ -34,7 +34,7 @@ t.test('only a field that a shipped role has gained is blamed on the upgrade', a
 })
 
 t.test('name servers are sent only records while a node of 0.1.1 is a member', async t => {
-  const spec = { watches: { members: true, resources: ['dns-record', 'machine'] } }
+  const spec = { performs: [], watches: { members: true, resources: ['dns-record', 'machine'] } }
   const watched = (name: string, source: Role['source'], version: string): readonly string[] =>
     forAllMembers(cluster(OURS, version), name, source, spec).watches.resources
   t.same(watched('dns', { ...OURS, at: 'dns' }, '0.1.1'), ['dns-record'])
@@ -47,4 +47,13 @@ t.test('beside a node of 0.1.4, name servers are neither sent guests nor told to
   const spec = { performs: ['dns.records/1', 'dns.logged-guests/1'], watches: { members: true, resources: ['vm'] } }
   const { performs, watches } = forAllMembers(cluster(OURS, '0.1.4'), 'dns', { ...OURS, at: 'dns' }, spec)
   t.strictSame([performs, watches.resources], [['dns.records/1'], ['dns-record', 'certificate', 'machine']])
+})
+
+t.test('beside a node of 0.1.5, a shipped role lacks the capabilities that came with 0.1.6', async t => {
+  const performs = ['nginx.target-rule/1', 'nginx.admin-rules/1']
+  const spec = { performs, watches: { members: true, resources: [] } }
+  const performed = (version: string): readonly string[] =>
+    forAllMembers(cluster(OURS, version), 'nginx', OURS, spec).performs
+  t.strictSame(performed('0.1.5'), ['nginx.target-rule/1'])
+  t.strictSame(performed(VERSION), performs)
 })
