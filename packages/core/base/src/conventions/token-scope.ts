@@ -46,10 +46,12 @@ function matches (pattern: string, name: string): boolean {
  * The names that a token must cover to reach an application. A copy that hivemind makes for itself has its owner in its
  * name, because its logs and problems outlive every resource. The clone `APP.shadow-3` counts as `APP`. The copy
  * `APP-verify-f8aff0` needs its own name too, since a person could choose that name for an unrelated application.
+ * In `HEAD-verify-x8aff0`, only the first 26 characters of the owner are left. `HEAD*` stands for all names that begin
+ * so, and only a pattern that covers them all matches it.
  */
 function ownersOf (app: string): readonly string[] {
   const name = app.replace(/\.shadow-\d+$/, '')
-  return [name, name.replace(/-verify-[0-9a-f]{6}$/, '')]
+  return [name, name.replace(/-verify-[0-9a-f]{6}$/, '').replace(/^(.{26})-verify-x[0-9a-f]{5}$/, '$1*')]
 }
 
 /**

@@ -19,7 +19,7 @@ function newReaderLines (source: string, { app, after, caller, snapshot, now }: 
   return [caller.scope === undefined ? `${line}: ${someOf(names)}` : line]
 }
 
-/** The name of a temporary copy usually closes it like its source. A shortened or freely chosen name may not. */
+/** `backup verify` names its copy so that it is closed like its source. An older or another client may not. */
 export function readersOfNewCopy (change: Change): Consequence[] {
   const copy = change.after.services[0]?.spec.copy
   if (change.origin !== 'copy' || copy === undefined) return []

@@ -1,7 +1,8 @@
 /** Goal: schedules restart nothing, a restore takes the right backup, and it gives nobody more rights. */
 import { BACKUP_RECORD, type RestorePlan, volumeDefinition } from '@hivemind/contracts'
+import { coversApp } from '@hivemind/role'
 import t from 'tap'
-import { verdictOf } from '../../src/client/commands/restore.ts'
+import { temporaryNameOf, verdictOf } from '../../src/client/commands/restore.ts'
 import { RELEASE, REVISION } from '../../src/kinds.ts'
 import { ADMIN, changesIn, Deployer, type Services } from '../deployer.ts'
 
@@ -208,4 +209,14 @@ t.test('an admin-only backup closes the unmarked volumes that an application has
   deployer.put('vm', 'volume.shop_data', { driver: 'hivemind-volume' }, { 'hivemind-app': 'shop' })
   record(deployer, 'new', 1, true)
   await t.rejects(deployer.apply(shop()), /the volumes of a removed admin-only application/)
+})
+
+t.test('no token covers the copy of backup verify without its source, however long that name is', async t => {
+  const head = 'customer-portal-backend-eu'
+  const [own, wide, whole] = [[head, `${head}-*`], ['customer-*'], [`${head}*`]]
+  const readersOf = (source: string): string[][] =>
+    [own, wide, whole, ['*-verify-*']].filter(apps => coversApp({ apps }, temporaryNameOf(source)))
+  t.strictSame(readersOf(head), [own, wide, whole])
+  t.strictSame(readersOf(`${head}1`), [wide, whole])
+  t.equal(temporaryNameOf(`${head}1`).length, 40)
 })

@@ -120,6 +120,13 @@ export const appRestore = defineCommand({
 
 const VERIFY_WAIT_MS = 86_400_000
 
+/** By its suffix, `coversApp` closes the copy to the tokens that do not cover its source. An `x` marks a cut name. */
+export function temporaryNameOf (source: string): string {
+  const digits = randomBytes(3).toString('hex')
+  const head = source.slice(0, APPLICATION_LIMITS.nameLengthMax - `-verify-${digits}`.length)
+  return `${head}-verify-${head === source ? digits : `x${digits.slice(1)}`}`
+}
+
 /**
  * Restore the newest backup into an isolated copy, which must pass its health checks, and remove the copy. If the
  * command is interrupted, the deployer removes the copy itself.
@@ -127,9 +134,7 @@ const VERIFY_WAIT_MS = 86_400_000
 export async function verifyApplication (context: Context, given: string): Promise<ExitCode> {
   const name = applicationNameOf(given)
   const { output } = context
-  // By this suffix, `coversApp` closes the copy to the tokens that do not cover its source.
-  const suffix = `-verify-${randomBytes(3).toString('hex')}`
-  const as = name.slice(0, APPLICATION_LIMITS.nameLengthMax - suffix.length) + suffix
+  const as = temporaryNameOf(name)
   const request: RestoreRequest = { name, as, temporary: true }
   const plan = await askDeployer<RestorePlan>(context, ASK, request)
   if (output.form === 'table') output.write(`${restorePlanText({ ...plan, notes: [] }, output.style)}\n`)
