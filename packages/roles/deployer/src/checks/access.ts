@@ -9,12 +9,11 @@ import { forecastAccess } from '../releases/consequences/access.ts'
 import { type NamedSpec, ownValue } from '../state/applications.ts'
 import { presentServices } from '../state/history.ts'
 import { adminReasons } from '../state/rights.ts'
-import { type Change, type ChangeWith, introducesRelease, isOnlyShadow, writesRelease } from './change.ts'
+import { type Change, type ChangeWith, isOnlyShadow, writesRelease } from './change.ts'
 import { announce, note, refuse, warn } from './check.ts'
 
-export function volumesChangingHands (change: Change): Consequence[] {
-  if (!introducesRelease(change)) return []
-  return warn('opens', accessWarnings(change.app, change.after.services, change.snapshot))
+export function volumesChangingHands ({ app, after, snapshot }: Change): Consequence[] {
+  return warn('opens', accessWarnings(app, after.services, snapshot))
 }
 
 /** Backups are found by name, so they may be those of an earlier application with other rights. */

@@ -1,5 +1,6 @@
 /** What every order hands to the checks: the application before and after it, and who has ordered it. Pure. */
 
+import { isDeepStrictEqual } from 'node:util'
 import type { ProjectIdentity, Safeguards, ServiceChange, ShadowOrder } from '@hivemind/contracts'
 import type { Caller } from '@hivemind/role'
 import type { App, Release, Revision, RolloutRecord, Run, VariableSet } from '../kinds.ts'
@@ -157,11 +158,15 @@ export function growingServices ({ before, after }: Change): Service[] {
 export const writesRelease = ({ release }: Change): boolean => release?.draft.changed === true
 
 /**
- * Whether services get volumes, networks and hosts that they have not used so far. The first start after
- * `apply --no-start` counts too, because the cluster and the caller may have changed since that order was checked.
+ * Whether services start ahead of, or with, the first rollout after `apply --no-start`. They get volumes, networks and
+ * hosts as with a new release, and the cluster and the caller may have changed since that order was checked.
  */
-export const introducesRelease = (change: Change): boolean =>
-  writesRelease(change) || (change.before.awaitsFirstStart && growingServices(change).length > 0)
+export const isFirstStart = (change: Change): boolean =>
+  change.before.awaitsFirstStart && growingServices(change).length > 0
+
+export const changesScale = ({ before, after }: Change): boolean => !isDeepStrictEqual(before.scale, after.scale)
+
+export const isRefresh = ({ restore }: Change): boolean => restore?.request.replace === true
 
 /** The services that need something new from the cluster. A change that only takes away has none. */
 export function demandingServices (change: Change): readonly Service[] {

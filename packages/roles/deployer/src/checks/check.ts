@@ -2,7 +2,9 @@
 
 import type { Consequence, WarningKind } from '@hivemind/contracts'
 import { someOf } from '../lists.ts'
-import { type Change, type ChangeWith, type Origin, writesRelease } from './change.ts'
+import {
+  type Change, type ChangeWith, changesScale, isFirstStart, isRefresh, type Origin, writesRelease
+} from './change.ts'
 
 export interface Check {
   readonly run: (change: Change) => readonly Consequence[]
@@ -33,20 +35,38 @@ export const note = (lines: Lines): Consequence[] => consequencesOf('note', 'not
 const hasPart = <Part extends keyof Change>(change: Change, part: Part): change is ChangeWith<Part> =>
   change[part] !== undefined
 
+const namedLike = ({ name }: { readonly name: string }, run: Check['run']): Check['run'] =>
+  Object.defineProperty(run, 'name', { value: name })
+
 /** A check of a part that only some changes have finds nothing in the others. It keeps the name of its function. */
 function ofPart<Part extends keyof Change> (part: Part, applies: (change: ChangeWith<Part>) => boolean = () => true) {
-  return (run: (change: ChangeWith<Part>) => readonly Consequence[]): Check['run'] => {
-    const guarded: Check['run'] = change => hasPart(change, part) && applies(change) ? run(change) : []
-    return Object.defineProperty(guarded, 'name', { value: run.name })
-  }
+  return (run: (change: ChangeWith<Part>) => readonly Consequence[]): Check['run'] =>
+    namedLike(run, change => hasPart(change, part) && applies(change) ? run(change) : [])
 }
 
 export const ofRelease = ofPart('release')
 export const ofNewRelease = ofPart('release', writesRelease)
 export const ofRestore = ofPart('restore')
-export const ofRefresh = ofPart('restore', ({ restore }) => restore.request.replace === true)
+export const ofRefresh = ofPart('restore', isRefresh)
 export const ofRun = ofPart('run')
 export const ofVariables = ofPart('variables')
+
+/** A kind of order, or something that several kinds can do. */
+type Occasion = Origin | 'new release' | 'first start' | 'new scale' | 'refresh'
+
+function isOccasion (occasion: Occasion, change: Change): boolean {
+  switch (occasion) {
+    case 'new release': return writesRelease(change)
+    case 'first start': return isFirstStart(change)
+    case 'new scale': return changesScale(change)
+    case 'refresh': return isRefresh(change)
+    default: return change.origin === occasion
+  }
+}
+
+/** The check finds nothing on other occasions. It keeps the name of its function. */
+export const onlyFor = (occasions: readonly Occasion[], run: Check['run']): Check['run'] =>
+  namedLike(run, change => occasions.some(one => isOccasion(one, change)) ? run(change) : [])
 
 export const textsIn = (field: Consequence['field'], consequences: readonly Consequence[]): string[] =>
   consequences.filter(one => one.field === field).map(({ text }) => text)

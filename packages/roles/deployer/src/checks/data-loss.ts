@@ -97,7 +97,6 @@ function startingServices (change: Change): readonly Service[] {
  */
 export function unfilledVolumes (change: Change): Consequence[] {
   const { app, application, before, snapshot } = change
-  if (!before.awaitsFirstStart) return []
   const early = before.services.filter(({ name }) => application?.app.startedEarly?.includes(name))
   const filled = new Set([...writtenVolumesOf(early), ...copiedVolumes(change)])
   const unfilled = ownMountsOf(growingServices(change)).filter(({ name }) => {
@@ -137,8 +136,7 @@ export function severalWriters (change: Change): Consequence[] {
   })
 }
 
-export function volumesOfRemovedApplication ({ app, origin, snapshot }: Change): Consequence[] {
-  if (origin !== 'remove') return []
+export function volumesOfRemovedApplication ({ app, snapshot }: Change): Consequence[] {
   const { deleted, kept } = volumesAtRemoval(app, snapshot)
   const copies = kept.length === 0 ? [] : incompleteCopies(snapshot.runsOf(app))
   const forgotten = copies.map(run => `forgets that ${describeCopy(run)}, so the next apply starts on incomplete data`)

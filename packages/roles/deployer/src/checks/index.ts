@@ -9,10 +9,17 @@
  * - `ofRun`: the container of `run`, `trigger` and `cp`.
  * - `ofVariables`: the values of `env set`.
  *
- * So `start`, `stop`, `scale`, `promote` and `remove` are checked by the lines that have no such word.
+ * `onlyFor` limits a line to the orders that it names, or to those that bring about one of these:
+ *
+ * - `new release` and `refresh`: as above.
+ * - `first start`: services start after `apply --no-start`, up to and with the first rollout.
+ * - `new scale`: the numbers of `app scale` change, which `start` and `stop` leave alone.
+ *
+ * So `app start` is checked by the lines without any such word, and a first start also by those that name it. A comment
+ * behind a line says when its subject arises, if not with every service that starts.
  */
 import * as access from './access.ts'
-import { type Check, ofNewRelease, ofRefresh, ofRelease, ofRestore, ofRun, ofVariables } from './check.ts'
+import { type Check, ofNewRelease, ofRefresh, ofRelease, ofRestore, ofRun, ofVariables, onlyFor } from './check.ts'
 import * as copies from './copies.ts'
 import * as dataLoss from './data-loss.ts'
 import * as interruptions from './interruptions.ts'
@@ -29,9 +36,11 @@ export const CHECKS: readonly Check[] = [
   // Who may order it? These checks have no exceptions.
   { run: rights.adminOnlyServices, shownTo: 'anybody' },
   { run: rights.reservedName, shownTo: 'anybody' },
-  { run: rights.adminOnlyVolumes, shownTo: 'anybody' },
-  { run: rights.hostsAndGrantsOfToken, shownTo: 'anybody' },
-  { run: rights.partsPreparedByOperators, shownTo: 'admin' },
+  // Even an unchanged file can move a canary, or extend a preview.
+  { run: onlyFor(['new release', 'first start', 'apply'], rights.adminOnlyVolumes), shownTo: 'anybody' },
+  // A variable can choose the code of a service, even if it replaces none.
+  { run: onlyFor(['new release', 'first start', 'env'], rights.hostsAndGrantsOfToken), shownTo: 'anybody' },
+  { run: onlyFor(['new release', 'first start'], rights.partsPreparedByOperators), shownTo: 'admin' },
   { run: ofRelease(rights.adminOnlyRoutes), shownTo: 'anybody' },
   { run: ofRelease(rights.systemJournalTags), shownTo: 'anybody' },
   { run: ofRestore(rights.adminOnlyBackup), shownTo: 'anybody' },
@@ -42,10 +51,10 @@ export const CHECKS: readonly Check[] = [
   // Is this the time for it?
   { run: timing.removalUnderway, shownTo: 'anybody', except: ['remove'] }, // A removal may be repeated.
   { run: timing.unreadableApplication, shownTo: 'anybody' },
-  { run: timing.restoreUnderway, shownTo: 'anybody' },
-  { run: timing.stopBeforeUpgrade, shownTo: 'anybody' },
-  { run: timing.stopDuringRollout, shownTo: 'anybody' },
-  { run: timing.startAheadOfRollout, shownTo: 'anybody' },
+  { run: onlyFor(['new release', 'first start'], timing.restoreUnderway), shownTo: 'anybody' },
+  { run: timing.stopBeforeUpgrade, shownTo: 'anybody' }, // If a service stops, and for `apply --no-start`.
+  { run: timing.stopDuringRollout, shownTo: 'anybody' }, // If a service stops.
+  { run: timing.startAheadOfRollout, shownTo: 'anybody' }, // If only some services start after `--no-start`.
   { run: ofRelease(timing.stoppedApplication), shownTo: 'anybody' },
   { run: ofRelease(timing.jobsWithStoppedServices), shownTo: 'anybody' },
   { run: ofRelease(timing.concurrentOrder), shownTo: 'anybody' },
@@ -57,14 +66,14 @@ export const CHECKS: readonly Check[] = [
   { run: ofNewRelease(dataLoss.movedVolumes), shownTo: 'anybody' },
   // A copy gets its volumes after its release.
   { run: dataLoss.lostVolumes, shownTo: 'may-change', except: ['copy'] },
-  { run: dataLoss.startBeforeSnapshot, shownTo: 'anybody' },
+  { run: dataLoss.startBeforeSnapshot, shownTo: 'anybody' }, // If only some services start after `--no-start`.
   { run: dataLoss.incompleteFileCopies, shownTo: 'anybody' },
   { run: ofRun(dataLoss.deletionInUse), shownTo: 'anybody' },
-  { run: dataLoss.unfilledVolumes, shownTo: 'anybody' },
+  { run: onlyFor(['first start'], dataLoss.unfilledVolumes), shownTo: 'anybody' },
   { run: dataLoss.severalWriters, shownTo: 'anybody' },
-  { run: dataLoss.volumesOfRemovedApplication, shownTo: 'anybody' },
-  { run: dataLoss.filesOutsideVolumes, shownTo: 'anybody' },
-  { run: dataLoss.endedBackups, shownTo: 'anybody' },
+  { run: onlyFor(['remove'], dataLoss.volumesOfRemovedApplication), shownTo: 'anybody' },
+  { run: dataLoss.filesOutsideVolumes, shownTo: 'anybody' }, // If replicas end or are replaced.
+  { run: dataLoss.endedBackups, shownTo: 'anybody' }, // If a release drops a schedule.
   // A rollback must be able to return to the files that its release had.
   { run: ofNewRelease(dataLoss.hiddenVolumes), shownTo: 'anybody', except: ['rollback'] },
   { run: ofRelease(dataLoss.emptyReplacements), shownTo: 'anybody' },
@@ -76,7 +85,7 @@ export const CHECKS: readonly Check[] = [
   { run: ofRestore(restores.incompleteSet), shownTo: 'anybody' },
   { run: ofRestore(restores.healthyVolumes), shownTo: 'anybody' },
   { run: ofRestore(restores.newerData), shownTo: 'anybody' },
-  { run: restores.mixedBackups, shownTo: 'anybody' },
+  { run: onlyFor(['restore', 'copy'], restores.mixedBackups), shownTo: 'anybody' },
 
   // Can its services run, and reach each other?
   { run: services.missingImages, shownTo: 'anybody' },
@@ -85,7 +94,7 @@ export const CHECKS: readonly Check[] = [
   { run: ofNewRelease(services.impossibleShadow), shownTo: 'anybody' },
   { run: ofRelease(services.untestedVersions), shownTo: 'anybody' },
   { run: ofRelease(services.ineffectiveSettings), shownTo: 'anybody' },
-  { run: network.sharedNetworks, shownTo: 'anybody' },
+  { run: onlyFor(['new release', 'first start', 'remove'], network.sharedNetworks), shownTo: 'anybody' },
   { run: ofRelease(network.impossibleTakeover), shownTo: 'anybody' },
   { run: network.takenHostsAndNames, shownTo: 'anybody' },
   // The way back to a release that has served stays open while a tunnel is down.
@@ -94,15 +103,16 @@ export const CHECKS: readonly Check[] = [
   { run: ofNewRelease(network.newNetworks), shownTo: 'anybody' },
 
   // Is there room?
-  { run: space.replicaLimits, shownTo: 'anybody' },
-  { run: space.quotaOfToken, shownTo: 'anybody' },
+  { run: onlyFor(['new release', 'new scale'], space.replicaLimits), shownTo: 'anybody' },
+  // A stopped service keeps its share of the quota, so a start needs none.
+  { run: onlyFor(['new release', 'new scale', 'env', 'run', 'refresh'], space.quotaOfToken), shownTo: 'anybody' },
   // These orders repeat a release that has fitted before, and are needed to repair or rescue a full node.
   { run: space.freeDisk, shownTo: 'may-change', except: ['rollback', 'restart', 'env', 'copy'] },
   { run: ofNewRelease(space.releaseLimits), shownTo: 'anybody' },
   { run: ofVariables(space.variableLimits), shownTo: 'may-change' },
 
   // Who gets in afterwards?
-  { run: access.volumesChangingHands, shownTo: 'admin' },
+  { run: onlyFor(['new release', 'first start'], access.volumesChangingHands), shownTo: 'admin' },
   { run: ofRelease(access.routeRules), shownTo: 'accepted' },
   { run: ofNewRelease(access.invalidUsers), shownTo: 'anybody' },
   // These orders repeat stored hashes, which keep working.
@@ -117,10 +127,10 @@ export const CHECKS: readonly Check[] = [
   { run: ofRefresh(copies.sourceWithOtherRights), shownTo: 'anybody' },
 
   // What stops serving?
-  { run: interruptions.abortedRollout, shownTo: 'anybody' },
-  { run: interruptions.replacedReplicas, shownTo: 'anybody' },
-  { run: interruptions.stoppedDependencies, shownTo: 'anybody' },
-  { run: interruptions.endedJobs, shownTo: 'anybody' },
+  { run: interruptions.abortedRollout, shownTo: 'anybody' }, // If `scale` takes away a service that is on trial.
+  { run: onlyFor(['new release', 'promote'], interruptions.replacedReplicas), shownTo: 'anybody' },
+  { run: interruptions.stoppedDependencies, shownTo: 'anybody' }, // If a service loses its last replica.
+  { run: onlyFor(['stop'], interruptions.endedJobs), shownTo: 'anybody' },
   { run: ofNewRelease(interruptions.removedServices), shownTo: 'anybody' },
   { run: ofRelease(interruptions.abandonedHosts), shownTo: 'anybody' },
   { run: ofNewRelease(interruptions.endedEarlyStarts), shownTo: 'anybody' },
@@ -130,8 +140,8 @@ export const CHECKS: readonly Check[] = [
   { run: ofRelease(notes.aboutSchedules), shownTo: 'anybody', except: ['copy'] },
   { run: ofRelease(notes.aboutServices), shownTo: 'anybody', except: ['copy'] },
   { run: ofRelease(copies.isolation), shownTo: 'anybody' },
-  { run: notes.aboutFewerReplicas, shownTo: 'anybody' },
-  { run: notes.aboutLeftovers, shownTo: 'anybody' },
+  { run: notes.aboutFewerReplicas, shownTo: 'anybody' }, // If a number of replicas falls.
+  { run: onlyFor(['remove'], notes.aboutLeftovers), shownTo: 'anybody' },
   { run: ofRestore(restores.untouchedParts), shownTo: 'anybody' },
   { run: ofRefresh(copies.keptParts), shownTo: 'anybody' }
 ]

@@ -9,7 +9,7 @@ import {
 import { servicesOf } from '../state/applications.ts'
 import { presentServices } from '../state/history.ts'
 import { isReleaseJob, isStopped } from '../state/stops.ts'
-import { asRunning, type Change, type ChangeWith, isOnlyShadow, writesRelease } from './change.ts'
+import { asRunning, type Change, type ChangeWith, isOnlyShadow } from './change.ts'
 import { announce, note } from './check.ts'
 
 const announceUpdates = ({ pauses, outages }: Interruptions): Consequence[] =>
@@ -31,7 +31,6 @@ export function replacedReplicas (change: Change): Consequence[] {
   if (application === undefined || !changed || isOnlyShadow(change)) return []
   const { serving, wanted } = application.app
   if (origin === 'promote') return announceUpdates(switchInterruptions(application, serving, wanted, snapshot))
-  if (!writesRelease(change)) return []
   const running = presentServices(application).filter(({ name }) => !isStopped(application.app, name))
   return announceUpdates(updateInterruptions(app, running, after.services, snapshot))
 }
@@ -41,8 +40,7 @@ export function stoppedDependencies (change: Change): Consequence[] {
   return announce('interrupts', stopInterruptions(change.app, asRunning(change.before), asRunning(change.after)))
 }
 
-export function endedJobs ({ origin, before, actions }: Change): Consequence[] {
-  if (origin !== 'stop') return []
+export function endedJobs ({ before, actions }: Change): Consequence[] {
   const jobs = new Set(before.services.filter(isReleaseJob).map(({ name }) => name))
   const ended = actions.filter(({ service, action }) => jobs.has(service) && action !== 'keep')
   return announce('interrupts', listed('ends these jobs, whose release then fails', ended.map(one => one.service)))

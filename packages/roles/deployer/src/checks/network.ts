@@ -7,8 +7,8 @@ import { networkLosses } from '../releases/consequences/new-networks.ts'
 import { SharedNetworks } from '../releases/shared-networks.ts'
 import { cededBy } from '../rollout/resources/takeover.ts'
 import {
-  asRunning, type Change, type ChangeWith, demandingServices, introducesRelease, isOnlyShadow, runningCounts,
-  withCountInSpec, writesRelease
+  asRunning, type Change, type ChangeWith, demandingServices, isOnlyShadow, runningCounts, withCountInSpec,
+  writesRelease
 } from './change.ts'
 import { announce, refuse } from './check.ts'
 
@@ -16,8 +16,7 @@ export const sharedNetworksOf = ({ app, snapshot, caller }: Change): SharedNetwo
   new SharedNetworks(app, snapshot, caller.scope)
 
 export function sharedNetworks (change: Change): Consequence[] {
-  const { origin, after, inventory } = change
-  if (!introducesRelease(change) && origin !== 'remove') return []
+  const { after, inventory } = change
   return refuse(sharedNetworksOf(change).refusals(after.services, inventory.running))
 }
 

@@ -59,8 +59,7 @@ export function aboutFewerReplicas ({ before, after }: Change): Consequence[] {
   return note(scaleNotes(before.services, new Map(after.services.map(({ name, replicas }) => [name, replicas]))))
 }
 
-export function aboutLeftovers ({ app, application, origin, snapshot }: Change): Consequence[] {
-  if (origin !== 'remove') return []
+export function aboutLeftovers ({ app, application, snapshot }: Change): Consequence[] {
   const { deleted, kept } = volumesAtRemoval(app, snapshot)
   const lines = listed('it is a preview, so these volumes are deleted with it', deleted)
   if (kept.length > 0) {

@@ -10,7 +10,7 @@ import { backupAdminReasons, usersOf } from '../restores/volumes.ts'
 import { isJobRun } from '../rollout/runs/history.ts'
 import { isAdminOnly, reservedNameReasons } from '../state/ownership.ts'
 import { adminReasons } from '../state/rights.ts'
-import { type Change, type ChangeWith, introducesRelease } from './change.ts'
+import type { Change, ChangeWith } from './change.ts'
 import { refuse, requireAdmin } from './check.ts'
 
 export function adminOnlyServices ({ application, inventory, after }: Change): Consequence[] {
@@ -22,24 +22,16 @@ export function reservedName ({ app, application, origin, snapshot, caller }: Ch
   return requireAdmin(isAboutLeftVolumes ? 'it was removed' : reservedNameReasons(app, snapshot, caller))
 }
 
-export function adminOnlyVolumes (change: Change): Consequence[] {
-  const { app, origin, after, snapshot } = change
-  // Even an unchanged file can move a canary, or extend a preview.
-  if (origin !== 'apply' && !introducesRelease(change)) return []
+export function adminOnlyVolumes ({ app, after, snapshot }: Change): Consequence[] {
   return requireAdmin(closedVolumeReasons(app, after.services, snapshot))
 }
 
-/** A variable can choose the code of a service, so `app env` needs the rights of `apply` even if it replaces none. */
-export function hostsAndGrantsOfToken (change: Change): Consequence[] {
-  const { app, origin, after, release, snapshot, caller: { scope } } = change
+export function hostsAndGrantsOfToken ({ app, after, release, snapshot, caller: { scope } }: Change): Consequence[] {
   if (scope === undefined) return []
-  if (!introducesRelease(change) && origin !== 'env') return []
   return refuse(scopeRefusals(scope, { app, shadow: release?.request.shadow }, after.services, snapshot))
 }
 
-export function partsPreparedByOperators (change: Change): Consequence[] {
-  if (!introducesRelease(change)) return []
-  const { app, after, release, snapshot } = change
+export function partsPreparedByOperators ({ app, after, release, snapshot }: Change): Consequence[] {
   const shadowNumber = release?.request.shadow === undefined ? undefined : release.record.number
   return refuse(adoptionRefusals(app, after.services, shadowNumber, snapshot))
 }

@@ -1,6 +1,5 @@
 /** Checks whether a change fits: on the disks, into the quota of a token, and within the limits of the log. Pure. */
 
-import { isDeepStrictEqual } from 'node:util'
 import { APPLICATION_LIMITS, type Consequence, exposuresOf, partIn, VARIABLE_LIMITS } from '@hivemind/contracts'
 import { coversApp } from '@hivemind/role'
 import { VARIABLE_SET } from '../kinds.ts'
@@ -21,14 +20,10 @@ import { refuse } from './check.ts'
 /** Names with variables that were never applied. A deployer's token counts only those that it covers. */
 const UNDEPLOYED_MAX = { scoped: 32, others: APPLICATIONS_MAX } as const
 
-const changesScale = ({ before, after }: Change): boolean => !isDeepStrictEqual(before.scale, after.scale)
-
-export function replicaLimits (change: Change): Consequence[] {
-  if (!writesRelease(change) && !changesScale(change)) return []
-  return refuse(scaleRefusals(change.after.services, change.after.scale))
+export function replicaLimits ({ after }: Change): Consequence[] {
+  return refuse(scaleRefusals(after.services, after.scale))
 }
 
-/** A stopped service keeps its share of the quota, so a start needs none. */
 export function quotaOfToken (change: Change): Consequence[] {
   const { app, origin, after, run, restore, snapshot, caller: { scope } } = change
   if (scope === undefined) return []
@@ -45,7 +40,7 @@ export function quotaOfToken (change: Change): Consequence[] {
     const services = filling === undefined ? after.services : withSizesOfSource(after.services, filling)
     return refuse(releaseQuotaRefusals(scope, app, services, after.scale, snapshot))
   }
-  return changesScale(change) ? refuse(scopedScaleRefusals(scope, app, after.scale, snapshot)) : []
+  return refuse(scopedScaleRefusals(scope, app, after.scale, snapshot))
 }
 
 /** A new volume is at least as large as that of the source, whatever the file of the copy says. */

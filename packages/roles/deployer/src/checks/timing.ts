@@ -8,7 +8,7 @@ import { isJobRun } from '../rollout/runs/history.ts'
 import { type Application, inStartOrder, withDependencies } from '../state/applications.ts'
 import { isUnderway } from '../state/history.ts'
 import { isStopped, stoppedMessage } from '../state/stops.ts'
-import { type Change, type ChangeWith, introducesRelease } from './change.ts'
+import type { Change, ChangeWith } from './change.ts'
 import { refuse } from './check.ts'
 
 /** The most commands of `app run` that one application runs at a time. */
@@ -28,9 +28,7 @@ export function unreadableApplication ({ app, application, snapshot }: Change): 
 }
 
 /** The switch to the new volumes would make the rollout fail. */
-export function restoreUnderway (change: Change): Consequence[] {
-  if (!introducesRelease(change)) return []
-  const { app, snapshot } = change
+export function restoreUnderway ({ app, snapshot }: Change): Consequence[] {
   return refuse(snapshot.restoresOf(app).map(({ promotion }) => promotion !== undefined
     ? `a standby of ${app} is being promoted: wait for that`
     : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`))
