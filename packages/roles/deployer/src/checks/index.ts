@@ -35,7 +35,7 @@ import * as timing from './timing.ts'
 export const CHECKS: readonly Check[] = [
   // Who may order it? These checks have no exceptions.
   { run: rights.adminOnlyServices, shownTo: 'anybody' },
-  { run: rights.reservedName, shownTo: 'anybody' },
+  { run: rights.reservedName, shownTo: 'anybody' }, // If the application does not exist yet.
   // Even an unchanged file can move a canary, or extend a preview.
   { run: onlyFor(['new release', 'first start', 'apply'], rights.adminOnlyVolumes), shownTo: 'anybody' },
   // A variable can choose the code of a service, even if it replaces none.
@@ -50,7 +50,7 @@ export const CHECKS: readonly Check[] = [
 
   // Is this the time for it?
   { run: timing.removalUnderway, shownTo: 'anybody', except: ['remove'] }, // A removal may be repeated.
-  { run: timing.unreadableApplication, shownTo: 'anybody' },
+  { run: timing.unreadableApplication, shownTo: 'anybody' }, // If the order could create it, as `apply` can.
   { run: onlyFor(['new release', 'first start'], timing.restoreUnderway), shownTo: 'anybody' },
   { run: timing.stopBeforeUpgrade, shownTo: 'anybody' }, // If a service stops, and for `apply --no-start`.
   { run: timing.stopDuringRollout, shownTo: 'anybody' }, // If a service stops.
