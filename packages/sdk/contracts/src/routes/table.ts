@@ -92,6 +92,19 @@ export function inheritanceIn (
     : { access: OPEN_ACCESS, unlike: from }
 }
 
+/** With `satisfy any` a route keeps its rules, but a client has to pass only one of them. */
+function lostRuleLines (before: Access, after: Access, place: string): string[] {
+  const lost = lostRules(before, after)
+  if (lost.length === 0) return []
+  const withAllRules = { ...after, directives: after.directives.filter(one => one !== 'satisfy any') }
+  const removed = lostRules(before, withAllRules)
+  const acts = [
+    ...removed.length > 0 ? [`removes ${removed.join(' and ')} of ${place}`] : [],
+    ...lost.length > removed.length ? [`makes either the password or an allowed address enough for ${place}`] : []
+  ]
+  return [`${acts.join(' and ')}, which opens it to ${audienceOf(after)}`]
+}
+
 /** Paths with `*` can overlap in a number of ways that grows with the square of the routes. */
 const OVERLAPS_MAX = 500
 
@@ -113,8 +126,7 @@ export function openingsOf (before: RouteTable, after: RouteTable, changed: read
   return [...places].flatMap(([text, place]) => {
     const [old, next] = [servingRoute(before, place), servingRoute(after, place)]
     if (old === undefined || next === undefined || areUnrelated(old, next)) return []
-    const lost = lostRules(old.access, next.access).join(' and ')
-    const lines = lost === '' ? [] : [`removes ${lost} of ${text}, which opens it to ${audienceOf(next.access)}`]
+    const lines = lostRuleLines(old.access, next.access, text)
     // `widerListLines` speaks for a new route.
     const isNew = !routesOf(before, next.host).some(one => matchText(one) === matchText(next))
     const added = isNew ? '' : addedNetworks(old.access, next.access).join(', ')
