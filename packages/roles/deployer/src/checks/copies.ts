@@ -12,7 +12,8 @@ import { withoutRoutes, withRoutesIn } from '../releases/consequences/access.ts'
 import { ownMountsOf } from '../releases/protection.ts'
 import { fileMiBOf } from '../releases/space/demands.ts'
 import { sizeText } from '../releases/space/fit.ts'
-import { hostsFromSource, hostsOf } from '../restores/copies.ts'
+import { hostsFromSource, hostsOf, isCopyOf } from '../restores/copies.ts'
+import { networkReachOf, presentSite, type Reach, reachBeyond, siteAfter } from '../restores/reach.ts'
 import { backupAdminReasons } from '../restores/volumes.ts'
 import { type NamedSpec, servicesOf } from '../state/applications.ts'
 import { ingressesOf } from '../state/names.ts'
@@ -20,7 +21,7 @@ import { isAdminOnly } from '../state/ownership.ts'
 import { isRestricted } from '../state/rights.ts'
 import { listOf } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
-import type { Change, ChangeWith } from './change.ts'
+import { type Change, type ChangeWith, isOnlyShadow } from './change.ts'
 import { announce, note, refuse, warn } from './check.ts'
 
 export function isolation ({ app, origin }: Change): Consequence[] {
@@ -66,13 +67,24 @@ export function sourceWithOtherRights ({ app, restore, snapshot }: ChangeWith<'r
 
 export function reachOfData (change: ChangeWith<'restore'>): Consequence[] {
   const { app, restore: { request: { name: source }, services } } = change
-  const outgoing = services.filter(({ spec }) => spec.runtime?.hostNetwork || spec.networks.some(one => !one.internal))
-  const joined = services.flatMap(({ spec }) => spec.networks).flatMap(({ external }) => external?.name ?? [])
+  return warnOfReach(app, source, { routes: openRoutes(change), ...networkReachOf(services) })
+}
+
+/** A release is told only what neither the source nor the copy has allowed so far, so that each line is said once. */
+export function widerReachOfData (change: ChangeWith<'release'>): Consequence[] {
+  const { app, application, after, release: { record, takeover }, inventory, snapshot } = change
+  if (application === undefined || ownMountsOf(after.services).length === 0 || isOnlyShadow(change)) return []
+  const [name, source] = [...inventory.applications].find(([, one]) => isCopyOf(one, application)) ?? []
+  if (name === undefined || source === undefined) return []
+  const known = [presentSite(name, source, snapshot), presentSite(app, application, snapshot)]
+  return warnOfReach(app, name, reachBeyond(siteAfter(record, takeover.routed, snapshot), known))
+}
+
+function warnOfReach (app: string, source: string, { routes, outgoing, joined }: Reach): Consequence[] {
   return warn('opens', [
-    ...listed(`everybody reaches the data of ${source} at these open routes`, openRoutes(change)),
-    ...listed(`these services have egress, so they can send mail or call APIs with the data of ${source}`,
-      outgoing.map(({ name }) => name)),
-    ...listed(`${app} also reaches other applications through these networks`, [...new Set(joined)])
+    ...listed(`everybody reaches the data of ${source} at these open routes`, routes),
+    ...listed(`these services have egress, so they can send mail or call APIs with the data of ${source}`, outgoing),
+    ...listed(`${app} also reaches other applications through these networks`, joined)
   ])
 }
 

@@ -124,6 +124,7 @@ export const CHECKS: readonly Check[] = [
   { run: ofRelease(owners.readersOfNewCopy), shownTo: 'may-change' },
   { run: ofRefresh(owners.readersOfRefreshedCopy), shownTo: 'may-change' },
   { run: ofRefresh(copies.reachOfData), shownTo: 'anybody' },
+  { run: ofNewRelease(copies.widerReachOfData), shownTo: 'accepted' },
   { run: ofRefresh(copies.sourceWithOtherRights), shownTo: 'anybody' },
 
   // What stops serving?

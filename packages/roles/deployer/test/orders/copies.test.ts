@@ -3,6 +3,7 @@ import { BACKUP_RECORD, GUEST_TOPICS, ROUTE, volumeDefinition } from '@hivemind/
 import t from 'tap'
 import { role } from '../../src/index.ts'
 import { APP } from '../../src/kinds.ts'
+import { CAPABILITIES } from '../checks/states.ts'
 import { ADMIN, changesIn, Deployer, imageOf, OPERATOR, type Services } from '../deployer.ts'
 
 const REFRESH = { as: 'staging', replace: true }
@@ -121,6 +122,45 @@ t.test('a refresh names the open routes and the egress of the copy', async t => 
     'everybody reaches the data of shop at these open routes: open.test/, added.test/',
     'these services have egress, so they can send mail or call APIs with the data of shop: db'
   ])
+})
+
+const site = (host: string, more: object = {}) => ({ host, port: 80, public: true, ...more })
+const STAFF = { secretTexts: { staff: btoa(`ann:$6$salt$${'x'.repeat(86)}\n`) } }
+const OPEN_COPY = file({ routes: [site('staging.test')] })
+const OPENED = 'everybody reaches the data of shop at these open routes: staging.test/'
+
+async function reachWarnings (deployer: Deployer, services: Services): Promise<string[]> {
+  const { warnings = [] } = await deployer.plan(services, ADMIN, 'staging')
+  return warnings.filter(text => /the data of shop|reaches other applications/.test(text))
+}
+
+t.test('the file that opens a copy more widely than its source is told so, and no later one', async t => {
+  const deployer = await copied()
+  deployer.role.apply({ capabilities: CAPABILITIES })
+  await deployer.deploy(file({ routes: [site('shop.test', { auth: 'staff' })], ...STAFF }))
+  const routes = [site('staging.test', { auth: 'staff' }), site('old.test', { redirect: 'https://a.test', auth: '' })]
+  t.strictSame(await reachWarnings(deployer, file({ routes, ...STAFF })), [])
+  t.strictSame(await reachWarnings(deployer, OPEN_COPY), [OPENED])
+  await deployer.deploy(OPEN_COPY, ADMIN, 'staging')
+  t.strictSame(await reachWarnings(deployer, { ...OPEN_COPY, worker: {} }), [])
+})
+
+t.test('a copy is compared with its source at each port and path', async t => {
+  const deployer = await copied(file({ routes: [site('shop.test')] }))
+  t.strictSame(await reachWarnings(deployer, OPEN_COPY), [])
+  t.strictSame(await reachWarnings(deployer, file({ routes: [site('staging.test', { port: 81 })] })), [OPENED])
+  deployer.put(ROUTE.name, 'added', { host: 'shop.test', path: '/admin', to: ['service:shop-db'], auth: 'nginx.staff' })
+  t.strictSame(await reachWarnings(deployer, OPEN_COPY), [OPENED])
+  const routes = [site('staging.test'), site('staging.test', { path: '/admin', public: false })]
+  t.strictSame(await reachWarnings(deployer, file({ routes })), [])
+})
+
+t.test('a copy is told of egress that its source lacks', async t => {
+  const deployer = await copied(file({ networks: [{ name: 'default', internal: true }] }))
+  t.strictSame(await reachWarnings(deployer, file()),
+    ['these services have egress, so they can send mail or call APIs with the data of shop: db'])
+  await deployer.deploy(file(), ADMIN, 'staging')
+  t.strictSame(await reachWarnings(deployer, file({ environment: { VERSION: '2' } })), [])
 })
 
 t.test('after apply --empty, the advice for an earlier backup leads back to the old volume', async t => {

@@ -117,7 +117,8 @@ export function forecastAccess (order: Order, next: readonly NamedSpec[], view: 
   }
 }
 
-function routesAfter ({ app, origin, takes }: Order, next: readonly NamedSpec[], snapshot: Snapshot) {
+/** The routes of these services, with the rules that they have once the services serve. */
+export function routesAfter ({ app, origin, takes }: Order, next: readonly NamedSpec[], snapshot: Snapshot) {
   const application = snapshot.applications.get(app)
   const former = application === undefined ? [] : servicesOf(application, application.app.serving)
   const filed = new Map(former.flatMap(one => ingressesOf(app, one)).map(({ key, auth }) => [key, auth]))
@@ -131,7 +132,7 @@ function routesAfter ({ app, origin, takes }: Order, next: readonly NamedSpec[],
     const definition =
       { ...access.definitionOf(service.name, ingress, kept), ...settings, ...match, to: targetsOf(ingress) }
     return {
-      ingress, present, isTaken, definition, entry: routeEntryOf(definition),
+      service: service.name, ingress, present, isTaken, definition, entry: routeEntryOf(definition),
       isClosed: access.hasEnded(accessIn(definition).auth),
       hasNewAuth: auth !== undefined && auth !== filed.get(key),
       inherited: present === undefined ? access.inheritance(service.name, ingress) : undefined

@@ -3,7 +3,7 @@ import { PRIVATE_NETWORKS, ROUTE_ACCESS } from '@hivemind/contracts'
 import { REVISION } from '../../../src/kinds.ts'
 import { compiled, type Deployer } from '../../deployer.ts'
 import {
-  addRoute, addToken, closeBackups, closeSource, closeVolume, dropCapability, keepDisk, MOUNT
+  addRoute, addSource, addToken, closeBackups, closeSource, closeVolume, dropCapability, keepDisk, MOUNT
 } from '../states.ts'
 import { APPLIES, type Cases, RELEASES } from './case.ts'
 
@@ -73,6 +73,11 @@ export const ACCESS: Cases = {
   reachOfData: {
     web: MOUNT,
     line: /^opens: these services have egress/, orders: ['refresh'], spared: ['restore', 'copy']
+  },
+  widerReachOfData: {
+    web: MOUNT, next: { routes: [{ host: 'shop.test', port: 80, public: true }] }, disturb: addSource,
+    line: /^opens: everybody reaches the data of origin at these open routes: shop.test\/$/,
+    orders: [...APPLIES, 'rollback'], spared: ['restart', 'env']
   },
   sourceWithOtherRights: {
     web: MOUNT, disturb: closeSource,
