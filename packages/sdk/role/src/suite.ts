@@ -28,8 +28,8 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'select is pure and its view is JSON': async (role, { config = {}, state }) => {
     const read = role.readConfig(config)
     if ('refusal' in read) return read.refusal.message
-    const resources = (state.resources ?? []).map(defaultsOf(role.manifest.kinds))
-    const whole = deepFreeze(stateOf({ ...state, resources }))
+    const stored = stateOf(state)
+    const whole = deepFreeze({ ...stored, resources: stored.resources.map(defaultsOf(role.manifest.kinds)) })
     const [one, other] = [role.select(whole, read.config), role.select(structuredClone(whole), read.config)]
     const text = JSON.stringify(one)
     if (text !== JSON.stringify(other)) return 'equal states give different views'

@@ -78,3 +78,8 @@ t.test('the samples of role test get the defaults', async t => {
   }))
   t.strictSame(findings.filter(({ ok }) => !ok), [])
 })
+
+t.test('role test takes a sample without a state, as code without types may have', async t => {
+  const role = defineRole({ ...sitesRole, samples: [{} as never], select: () => null, reconcile () {} })
+  t.strictSame((await conform(role)).filter(({ ok }) => !ok), [])
+})
