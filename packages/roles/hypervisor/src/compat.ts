@@ -7,7 +7,7 @@
  * Both roles load this file, so it imports neither. That keeps `fetchWholeFileSystem` in `transfer/disks.ts`.
  */
 import { chmodSync, chownSync, existsSync, rmSync, statSync } from 'node:fs'
-import { GUEST_NETWORKS, REPLICAS_FEATURE } from '@hivemind/contracts'
+import { GUEST_NETWORKS, type Memory, REPLICAS_FEATURE } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
 import { NETWORKS_FEATURE } from './shared/exposure.ts'
 import { type HypervisorFact, hasFeature, type MoveFact } from './shared/facts.ts'
@@ -109,6 +109,9 @@ export function closeResolverDirectory (directory: string, pid: number): void {
   chownSync(directory, uid, statSync(`/proc/${pid}`).gid)
   chmodSync(directory, 0o750)
 }
+
+/** Release 0.1.5 gives replicas without a limit their estimates, even from the reserve. So do we until it is gone. */
+export const promisedCapMiB = (leftMiB: number, needed: Memory): number => Math.max(leftMiB, needed.estimatedMiB)
 
 /** Release 0.1.4 recognises a failed move by these first words of the field `problem`. */
 export const MOVE_FAILED = 'it did not move'

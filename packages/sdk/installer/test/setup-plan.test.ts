@@ -74,7 +74,8 @@ t.test('a machine that was reinstalled is refused until its former node is remov
 t.test('the plan warns of what an agent can do without', async t => {
   const named = [empty('a', { system: 'ubuntu 24.04', hasLoopDevices: false, listeners: new Map([[80, 'apache2']]) })]
   t.match(plan({ named }).notes, [/a runs ubuntu 24.04/, /no loop devices/, /apache2 uses port 80/])
-  t.match(plan({ named: [empty('a', { memoryBytes: 2 ** 30 })] }).notes, [/little or none for containers/])
+  t.match(plan({ named: [empty('a', { memoryBytes: 2 ** 29 })] }).notes, [/little or none for containers/])
+  t.notMatch(plan({ named: [empty('a', { memoryBytes: 960 * 2 ** 20 })] }).notes.join(), /of memory/)
   t.match(plan({ named: [empty('a', { hasLoopDevices: true, missingControllers: ['memory'] })] }).notes,
     [/^a cannot run containers, because its control groups cannot limit memory:/])
 })

@@ -101,6 +101,7 @@ export class Hypervisor {
   readonly logs = new NodeLogs(() => this.#storages.directory)
   readonly #memory = new SharedMemory({
     directory: () => this.#guestsDirectory, offeredMiB: () => offeredMiB(this.#context.config),
+    measures: () => this.#context.view.measuresMemory === true,
     vms: () => this.#vms, workers: () => this.#guests?.all ?? []
   })
   readonly #containerWatch = new ContainerWatch()
@@ -115,7 +116,7 @@ export class Hypervisor {
     storages: this.#storages, drivers: this.#drivers, runc: this.#runc, images: this.images, networks: this.#networks
   })
   readonly #facts: FactPublisher = new FactPublisher({
-    context: () => this.#context, run: () => this.#run, vms: () => this.#vms,
+    context: () => this.#context, run: () => this.#run, vms: () => this.#vms, memory: this.#memory,
     transfer: this.#transfer, images: this.images, networks: this.#networks, lookup: this.lookup, offer: this.#offer
   })
   #run: Run | null = null
@@ -215,6 +216,7 @@ export class Hypervisor {
   measure (): void {
     if (this.#guests === null) return
     this.#guests.measure()
+    if (this.#memory.measure()) this.#facts.schedule()
     this.#offer.followSpace(this.#context)
   }
 

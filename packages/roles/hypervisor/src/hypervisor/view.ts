@@ -7,7 +7,7 @@
  */
 import {
   BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport,
-  IMAGE_ARCHITECTURES,movesTo, RELEASE_SNAPSHOT, type ReleaseSnapshot, readRows,
+  IMAGE_ARCHITECTURES, MEASURED_MEMORY,movesTo, RELEASE_SNAPSHOT, type ReleaseSnapshot, readRows,
   SALVAGE
 } from '@hivemind/contracts'
 import {
@@ -70,6 +70,8 @@ export interface View {
   readonly isFenced: boolean
   /** Whether the log has a manifest with `FILE_MOVES`. */
   readonly movesFiles: boolean
+  /** Whether the log has a manifest with `MEASURED_MEMORY`. */
+  readonly measuresMemory?: boolean
   /** Whether the log has a manifest with `IMAGE_ARCHITECTURES`. */
   readonly recordsArchitectures?: boolean
   /** Whether the manifest in the log has the topic for damage, which came with `SALVAGE`. */
@@ -156,6 +158,7 @@ class ViewTracker implements StateTracker<View> {
       isFenced: rest.some(({ kind, definition }) => kind === FENCE_KIND && definition['node'] === self.id),
       movesFiles: this.#capabilities.includes(FILE_MOVES),
       recordsArchitectures: this.#capabilities.includes(IMAGE_ARCHITECTURES),
+      measuresMemory: this.#capabilities.includes(MEASURED_MEMORY),
       mayReportDamage: this.#capabilities.includes(SALVAGE),
       others: [...this.#members.values()]
         .filter(({ id }) => id !== self.id && this.#facts.has(id))

@@ -5,7 +5,7 @@
  * `vm` resource (`install`, `run`, `move`), so that a reader can tell which order a report is about.
  */
 import {
-  copiedAt, GUEST_TOPICS, problemCode, receivedFact, replicaListeners, unreadableFact
+  copiedAt, GUEST_TOPICS, memoryReport, problemCode, receivedFact, replicaListeners, unreadableFact
 } from '@hivemind/contracts'
 import * as z from 'zod'
 import { nodePorts } from './exposure.ts'
@@ -67,6 +67,7 @@ export const guestFact = z.object({
   memoryKills: z.int().optional(),
   listeners: replicaListeners.optional(),
   usage: usageFact.optional(),
+  memory: memoryReport.optional(),
   /** When the guest entered this state, in milliseconds since 1970. */
   since: z.int().default(0),
   /** The lineage of the log that this fact refers to. After a recovery, the same counters mean other orders. */
@@ -93,6 +94,8 @@ export const hypervisorFact = z.object({
   architecture: z.string().max(16).optional(),
   /** The memory for guests: that of the node, minus what the node reserves for itself. */
   memoryMiB: z.int().min(0),
+  /** That reserve. Absent up to release 0.1.5. */
+  reservedMiB: z.int().min(0).optional(),
   /** Free space by storage, and the floor that growth leaves of it. The floor is absent up to release 0.1.4. */
   storages: z.record(z.string(), z.object({
     freeMiB: z.int().min(0), floorMiB: z.int().min(0).optional(), shared: z.boolean().default(false)

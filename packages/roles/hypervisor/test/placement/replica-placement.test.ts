@@ -81,6 +81,38 @@ t.test('the log says why a replica gets no node, until it has one', async t => {
   t.has(cluster.vm('web'), { parent: 'b', problem: '' })
 })
 
+const UNLIMITED = (service: string) => startedReplica(replicaOf({ runtime: {} }, { service }))
+const measuredAt = (peakMiB: number) => ({ state: 'running', install: 1, run: 1, memory: { peakMiB, isSettled: true } })
+
+t.test('a replica waits with the numbers and the setting, until its neighbours are measured as small', async t => {
+  const cluster = new Replicas({ memoryMiB: 0, reservedMiB: 632 })
+  cluster.offers['a'] = { ...cluster.offers['a'], memoryMiB: 328 }
+  for (const name of ['one', 'two', 'three']) await cluster.add(name, UNLIMITED(name))
+  const refusal = (free: string, counted: string): string => `a: ${free} of memory are free, 128.0 MiB needed ` +
+    `(guests count as ${counted}, and the hypervisor's setting reservedMiB keeps 632.0 MiB)`
+  t.match(cluster.status('three').problem, refusal('72.0 MiB', '256.0 MiB until all are measured'))
+  cluster.more['a'] = { one: measuredAt(4), two: measuredAt(160) }
+  await cluster.settle()
+  t.match(cluster.status('three').problem, refusal('91.0 MiB', '237.0 MiB'))
+  cluster.more['a'] = { one: measuredAt(4), two: measuredAt(40) }
+  await cluster.settle()
+  t.equal(cluster.vm('three').parent, 'a')
+})
+
+t.test('a node whose replicas use most of its memory is the last choice, and no choice in a failover', async t => {
+  const cluster = new Replicas({ memoryMiB: 0 })
+  cluster.offers['a'] = { ...cluster.offers['a'], memoryMiB: 1_000 }
+  cluster.more['a'] = { large: measuredAt(900) }
+  await cluster.add('large', UNLIMITED('large'))
+  const order = { inheritedMiB: 200, isFailover: true } as const
+  await cluster.add('successor', startedReplica(replicaOf({ runtime: {} }, order)))
+  t.equal(cluster.vm('successor').parent, '')
+  cluster.offers['b'] = { ...cluster.offers['b'], memoryMiB: 128 }
+  await cluster.settle()
+  for (const name of ['first', 'second']) await cluster.add(name, UNLIMITED(name))
+  t.same([cluster.vm('first').parent, cluster.vm('second').parent], ['b', 'a'])
+})
+
 t.test('the next replica of a volume needs no memory beside the one that it replaces', async t => {
   const cluster = new Replicas({ memoryMiB: 600 })
   await cluster.add('volume.data', volumeDefinition(16))

@@ -22,7 +22,7 @@ export const hypervisor: ShippedRole = {
     {"name":"exports","type":"object","about":"Where the action `export` writes archives of guests.","required":false},
     {"name":"exports.directory","type":"text","about":"It must exist on each node.","required":true},
     {"name":"exports.keep","type":"whole number, 1 to 10000","about":"How many archives of each guest stay there.","required":false,"default":"7"},
-    {"name":"reservedMiB","type":"whole number, from 0","about":"Memory of a node that guests do not get.","required":false,"default":"1024"},
+    {"name":"reservedMiB","type":"whole number, from 0","about":"Memory of a node that guests do not get; by default 512 MiB and an eighth of its memory, up to 1024. A cluster that first enabled the role before release 0.1.6 has 1024.","required":false},
     {"name":"lowPorts","type":"list of whole number, 1 to 1023","about":"Ports below 1024 that guests may publish, such as 80 and 443; by default none.","required":false},
     {"name":"port","type":"whole number, 0 to 65535","about":"TCP port at which other hypervisors fetch images and disks; 0 for any free one.","required":false,"default":"7456"}
   ],

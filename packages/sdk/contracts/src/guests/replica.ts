@@ -33,7 +33,7 @@ export const REPLICA_SECRET_FIELD = 'vm.secret'
  */
 export const REPLICA_DEFAULTS = { memoryMiB: 512, diskMiB: 1_024, volumeMiB: 2_048 } as const
 
-/** What placement counts for a replica without a memory limit. */
+/** What a replica without a memory limit counts as, until its node has measured it (`memory.ts`). */
 export const MEMORY_ESTIMATE_MIB = 128
 
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/)
@@ -67,6 +67,10 @@ export const replicaFields = z.object({
   appArmor: serviceDraft.shape.appArmor,
   /** Set if the replica has no memory limit, so that `memoryMiB` is only an estimate. */
   sharesMemory: z.literal(true).optional(),
+  /** Without a limit: the largest peak of memory among the replicas that its service had when it was created. */
+  inheritedMiB: z.int().min(0).optional(),
+  /** It takes the place of a replica whose node was lost. */
+  isFailover: z.literal(true).optional(),
   /** On each node, the replicas of one group share disks. Without a group, a replica has its own disk. */
   diskGroup: z.string().min(1).max(160).optional(),
   /** Its volumes let it run beside its predecessor, so its node needs memory for both. */
@@ -80,8 +84,8 @@ export type ReplicaFields = z.output<typeof replicaFields>
 
 type Definition = Readonly<Record<string, unknown>>
 
-export interface ReplicaOrder
-  extends Pick<ReplicaFields, 'application' | 'service' | 'revision' | 'isClone' | 'after' | 'reservedNames'> {
+export interface ReplicaOrder extends Pick<ReplicaFields,
+  'application' | 'service' | 'revision' | 'isClone' | 'after' | 'reservedNames' | 'inheritedMiB' | 'isFailover'> {
   readonly spec: ServiceSpec
   readonly diskGroup?: string | undefined
   /** The size with which its disk begins, if the spec has none. */
@@ -101,7 +105,10 @@ export interface ReplicaOrder
   readonly services: ReadonlyArray<{ readonly name: string, readonly port: number, readonly protocol?: 'udp' }>
 }
 
-/** The memory that a node reserves for each replica. */
+export const lacksMemoryLimit = ({ container, runtime }: ServiceSpec): boolean =>
+  runtime !== undefined && container.memoryMiB === undefined
+
+/** The limit of each replica, or its estimate. */
 export const memoryMiBOf = ({ container, runtime }: ServiceSpec): number =>
   container.memoryMiB ?? (runtime === undefined ? REPLICA_DEFAULTS.memoryMiB : MEMORY_ESTIMATE_MIB)
 
@@ -110,7 +117,7 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
   const { application, service, revision, spec, images, secret, isClone, after, reservedNames, diskGroup } = order
   const { job, files, secrets, rights, volumes, runtime, appArmor } = spec
   const { aliases = [], readOnly, tmpfs, capDrop, hostname, extraHosts, diskMiB, ...container } = spec.container
-  const sharesMemory = (runtime !== undefined && container.memoryMiB === undefined) || undefined
+  const sharesMemory = lacksMemoryLimit(spec) || undefined
   const grows = (runtime !== undefined && diskMiB === undefined) || undefined
   const written = volumes.filter(({ readOnly }) => !readOnly)
   const concurrent = (written.length > 0 && written.every(one => one.concurrent) && !runtime?.networkOf) || undefined
@@ -119,6 +126,7 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
     hostname: hostname ?? order.hostname, image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
     names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
     runtime, appArmor, sharesMemory, diskGroup, concurrent, after, reservedNames,
+    inheritedMiB: sharesMemory && order.inheritedMiB, isFailover: order.isFailover,
     ...order.run && { names: [], attachHash: order.run.attachHash }
   }
   return withoutUndefined({

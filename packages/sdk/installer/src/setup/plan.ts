@@ -20,8 +20,8 @@ export const APPLICATION_PACKAGES: readonly string[] = [
 const SYSTEMS = ['debian 12', 'debian 13']
 /** What is left of 512 MiB beside the kernel. */
 const MEMORY_BYTES_MIN = 400 * 2 ** 20
-/** By default, the hypervisor keeps 1 GiB from its guests. */
-const APPLICATIONS_BYTES_MIN = 1_536 * 2 ** 20
+/** With less, the default reserve of the hypervisor leaves no room for two containers. */
+const APPLICATIONS_BYTES_MIN = 880 * 2 ** 20
 export const DISK_BYTES_MIN: number = 2 ** 30
 /** Tokens and certificates expire by the clock. */
 const CLOCK_OFFSET_MS_MAX = 30_000
@@ -295,8 +295,8 @@ const notesOf = ({
   name, machine: { survey: { system, memoryBytes, hasLoopDevices, missingControllers, listeners } }
 }: NodePlan): string[] => [
   ...memoryBytes < APPLICATIONS_BYTES_MIN
-    ? [`${name} has ${formatSize(memoryBytes)} of memory, which leaves little or none for containers; lower the ` +
-      'reserve of 1 GiB before you deploy: hivemind role enable hypervisor --set reservedMiB=450']
+    ? [`${name} has ${formatSize(memoryBytes)} of memory, which leaves little or none for containers; ` +
+      'a node with applications needs 1 GB']
     : [],
   ...SYSTEMS.includes(system) ? [] : [`${name} runs ${system}; hivemind is tested only on ${SYSTEMS.join(' and ')}`],
   ...hasLoopDevices ? [] : [`${name} has no loop devices, which applications need for their disks and volumes`],

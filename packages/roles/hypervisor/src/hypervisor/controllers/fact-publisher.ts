@@ -13,6 +13,7 @@ import type { PeerTransfer } from '../transfer/peer-transfer.ts'
 import { hashFacts, PORT_FACT, PROBES_FACT, type View } from '../view.ts'
 import type { GuestNetworks } from './guest-networks.ts'
 import type { Offer } from './offer.ts'
+import type { SharedMemory } from './shared-memory.ts'
 import type { NodeVolumes } from './volumes/node-volumes.ts'
 
 /** Changes within this time are published together. */
@@ -41,6 +42,7 @@ export interface FactSources {
   readonly networks: GuestNetworks
   readonly lookup: GuestLookup
   readonly offer: Offer
+  readonly memory: Pick<SharedMemory, 'reportOf'>
 }
 
 export class FactPublisher {
@@ -61,14 +63,14 @@ export class FactPublisher {
   }
 
   #publish (guests: Guests, volumes: NodeVolumes): void {
-    const { context, transfer, images, networks, lookup, offer } = this.#node
+    const { context, transfer, images, networks, lookup, offer, memory } = this.#node
     const { publish, observe, log, self } = context()
     try {
       publish(MOVES, {
         [PORT_FACT]: transfer.port, ...hashFacts('images', images.announced(SHARED_IMAGES_MAX)),
         [PROBES_FACT]: networks.watch.answering, ...volumes.facts(), ...guests.moves(lookup.snapshotting)
       })
-      publish(GUESTS, { ...guests.facts(), ...adoptionFacts(guests.all) })
+      publish(GUESTS, { ...guests.facts(id => memory.reportOf(id)), ...adoptionFacts(guests.all) })
       offer.followNode(context())
       observe({ ...guests.observations(), ...keptData(guests.all, self.id) })
       networks.publish()

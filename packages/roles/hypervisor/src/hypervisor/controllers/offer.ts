@@ -26,7 +26,15 @@ const OFFERED_IMAGES_MAX = 80
 const runsReplicas = ({ here }: View): boolean =>
   [...here.values()].some(({ definition }) => 'replica' in definition && definition['wanted'] === 'running')
 
-export const offeredMiB = ({ reservedMiB }: Config): number => Math.max(0, Math.floor(totalmem() / MIB) - reservedMiB)
+/** The base is for the system, the agent, the roles of a deployment and restic. The share is for their growth. */
+const RESERVE = { baseMiB: 512, share: 1 / 8, mostMiB: 1_024 } as const
+
+export const fittingReserveMiB = (totalMiB: number): number =>
+  Math.min(RESERVE.mostMiB, RESERVE.baseMiB + Math.floor(totalMiB * RESERVE.share))
+
+const totalMiB = (): number => Math.floor(totalmem() / MIB)
+const reserveMiB = ({ reservedMiB }: Config): number => reservedMiB ?? fittingReserveMiB(totalMiB())
+export const offeredMiB = (config: Config): number => Math.max(0, totalMiB() - reserveMiB(config))
 
 export interface OfferSources {
   readonly view: () => View
@@ -82,7 +90,7 @@ export class Offer {
     const offer: HypervisorFact = {
       cpus: availableParallelism(),
       architecture: goArchitecture(process.arch),
-      memoryMiB: offeredMiB(config),
+      memoryMiB: offeredMiB(config), reservedMiB: reserveMiB(config),
       storages,
       drivers: [...drivers.working],
       features: [LAYERS_FEATURE, RUN_OPTIONS, ...replicas, ...drivers.features, ...networks.features],

@@ -4,16 +4,19 @@
  */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { addMemory, MEMORY_MARGIN, type Memory, type MemoryReport, memoryOf, NO_MEMORY } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import PQueue from 'p-queue'
+import { promisedCapMiB } from '../../compat.ts'
 import type { GuestFact } from '../../shared/facts.ts'
 import { declared, isGuest, isReplica, type Vm } from '../../shared/vm.ts'
 import { cgroupOf, guestIdOf, sharedCgroupOf } from '../drivers/container/cgroup-paths.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import { countRecentKills, recordKill } from '../guests/incidents.ts'
-import { cgroupUsage, groupsBelow, limitMemory, processesOf, removeGroup } from '../os/cgroups.ts'
+import { cgroupUsage, groupsBelow, limitMemory, memoryLimitOf, processesOf, removeGroup } from '../os/cgroups.ts'
 import { MIB } from '../os/files.ts'
 import { memoryKillProblem, sharedMemoryProblem } from '../problems.ts'
+import { MemoryPeaks } from './memory-peaks.ts'
 
 /** The cap also follows guests that end, and is restored if systemd has removed the group while it was empty. */
 export const ADJUST_MS = 1_000
@@ -31,39 +34,71 @@ export interface SharedMemoryOptions {
   readonly directory: () => string
   /** The memory of the node without its reserve. */
   readonly offeredMiB: () => number
+  /** Whether the log has the capability `MEASURED_MEMORY`. */
+  readonly measures: () => boolean
   /** The guests that the log puts on the node. */
   readonly vms: () => readonly Vm[]
   readonly workers: () => Iterable<Pick<GuestWorker, 'id' | 'fact' | 'startedWith'>>
 }
 
 const sharesMemory = ({ replica }: Vm): boolean => replica?.sharesMemory === true
+const shouldRun = ({ wanted }: Vm): boolean => wanted === 'running'
 const sum = (numbers: Iterable<number>): number => [...numbers].reduce((total, one) => total + one, 0)
 
 /**
- * The cap is at least the sum of the estimates, which placement has promised. Otherwise a reserve that was raised too
- * far would leave these replicas nothing.
+ * The memory of the guests with a limit.
  *
  * @param runningMiB - by id, the limits that guests still run with, whatever the log says by now
  */
-export function sharedCapMiB (offeredMiB: number, vms: readonly Vm[], runningMiB: ReadonlyMap<string, number>): number {
+export function limitedMiB (vms: readonly Vm[], runningMiB: ReadonlyMap<string, number>): number {
   const limits = new Map(runningMiB)
-  const wanted = vms.filter(isGuest).filter(vm => vm.wanted === 'running')
-  for (const vm of wanted) if (!sharesMemory(vm)) limits.set(vm.id, Math.max(vm.memoryMiB, limits.get(vm.id) ?? 0))
-  const promisedMiB = sum(wanted.filter(sharesMemory).map(({ memoryMiB }) => memoryMiB))
-  return Math.max(offeredMiB - sum(limits.values()), promisedMiB)
+  for (const vm of vms.filter(isGuest).filter(shouldRun))
+    if (!sharesMemory(vm)) limits.set(vm.id, Math.max(vm.memoryMiB, limits.get(vm.id) ?? 0))
+  return sum(limits.values())
 }
+
+export interface CapInputs {
+  /** What the node has beyond its reserve and the guests with a limit. */
+  readonly leftMiB: number
+  /** What the replicas without a limit count as. */
+  readonly needed: Memory
+  /** The present cap, less what guests with a limit have taken since it was set; 0 without a cap. */
+  readonly keptMiB: number
+}
+
+/**
+ * The cap never grows into the reserve. It may already reach into it, if an admin has raised the reserve or an earlier
+ * release has set the cap. It then falls only as far as the replicas allow, so that none is killed for it.
+ */
+export const sharedCapMiB = ({ leftMiB, needed, keptMiB }: CapInputs): number =>
+  Math.max(leftMiB, Math.min(keptMiB, needed.estimatedMiB, needed.measuredMiB), MEMORY_MARGIN.leastMiB)
 
 export class SharedMemory {
   readonly #node: SharedMemoryOptions
   readonly #queue = new PQueue({ concurrency: 1 })
+  readonly #peaks = new MemoryPeaks()
   /** 0 while the group has no cap. */
   #capMiB = 0
+  /** What the guests with a limit had when this process last set the cap. */
+  #limitedMiB: number | undefined
   #failure = ''
 
   constructor (node: SharedMemoryOptions) { this.#node = node }
 
   /** A replica without a limit waits for the cap, because runc would create a missing group without one. */
   mayStart (vm: Vm): boolean { return !sharesMemory(vm) || this.#capMiB > 0 }
+
+  reportOf (id: string): MemoryReport | undefined { return this.#peaks.get(id) }
+
+  /** @returns whether a report has changed */
+  measure (): boolean {
+    const facts = new Map([...this.#node.workers()].map(({ id, fact }) => [id, fact]))
+    const replicas = this.#node.measures() ? this.#node.vms().filter(sharesMemory) : []
+    return this.#peaks.measure(replicas.flatMap(vm => {
+      const fact = facts.get(vm.id)
+      return fact == null ? [] : { vm, fact, directory: this.#directoryOf(vm.id) }
+    }))
+  }
 
   /** Bring the cap up to date. A failure is not thrown, but reported by `problems`. */
   async adjust (): Promise<void> {
@@ -87,14 +122,28 @@ export class SharedMemory {
       this.#capMiB = 0
       return removeGroup(group)
     }
-    const capMiB = sharedCapMiB(this.#node.offeredMiB(), vms, this.#runningLimits(group))
-    if (capMiB === 0) return // No such replica should run. Those that still shut down keep their cap.
+    const limited = limitedMiB(vms, this.#runningLimits(group))
+    const inputs = this.#capInputs(group, vms, limited)
+    // If no such replica should run, those that still shut down keep their cap.
+    if (inputs.leftMiB <= 0 && inputs.needed.estimatedMiB === 0) return
+    const capMiB = this.#node.measures() ? sharedCapMiB(inputs) : promisedCapMiB(inputs.leftMiB, inputs.needed)
     for (let tries = 0; !await limitMemory(group, capMiB * MIB); tries++) {
       if (tries === RELEASE.tries) throw new Error(`they still use more than ${capMiB} MiB`)
       if (tries === RELEASE.killAt) this.#killLargest(group, vms)
       await delay(RELEASE.pauseMs)
     }
     this.#capMiB = capMiB
+    this.#limitedMiB = limited
+  }
+
+  #capInputs (group: string, vms: readonly Vm[], limited: number): CapInputs {
+    const presentMiB = Math.floor(memoryLimitOf(group) / MIB)
+    return {
+      leftMiB: this.#node.offeredMiB() - limited,
+      needed: vms.filter(isGuest).filter(shouldRun).filter(sharesMemory)
+        .map(vm => memoryOf(vm, { run: vm.run, memory: this.reportOf(vm.id) })).reduce(addMemory, NO_MEMORY),
+      keptMiB: presentMiB && presentMiB + (this.#limitedMiB ?? limited) - limited
+    }
   }
 
   #runningLimits (group: string): ReadonlyMap<string, number> {

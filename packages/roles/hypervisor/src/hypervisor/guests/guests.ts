@@ -64,11 +64,13 @@ export class Guests {
   }
 
   /** The facts of all guests, by `factName`. */
-  facts (): Readonly<Record<string, GuestFact>> {
+  facts (memoryOf: (id: string) => GuestFact['memory']): Readonly<Record<string, GuestFact>> {
     return Object.fromEntries([...this.#workers].flatMap(([id, { fact }]) => {
       const usage = fact?.state === 'running' ? this.#meter.get(id) : undefined
       const listeners = fact?.state === 'running' ? this.#listeners.get(id) : undefined
-      return fact === null ? [] : [[factName(id), { ...fact, ...usage && { usage }, ...listeners && { listeners } }]]
+      const memory = memoryOf(id)
+      const measured = { ...usage && { usage }, ...listeners && { listeners }, ...memory && { memory } }
+      return fact === null ? [] : [[factName(id), { ...fact, ...measured }]]
     }))
   }
 

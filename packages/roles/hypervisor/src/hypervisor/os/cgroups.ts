@@ -17,6 +17,14 @@ function read (group: string, file: string): string {
   return readOrEmpty(join(directoryOf(group), file))
 }
 
+const limitFile = (): string => isVersion2() ? 'memory.max' : 'memory.limit_in_bytes'
+
+/** @returns 0 for a group that is missing or has no limit, which version 1 shows as nearly 2 ** 63 */
+export function memoryLimitOf (group: string): number {
+  const bytes = Number(read(group, limitFile()))
+  return Number.isSafeInteger(bytes) ? bytes : 0
+}
+
 /**
  * Make the group if it is missing, and limit it with all groups below. If they use more, the kernel first drops their
  * caches. Version 2 then kills processes until they fit, while version 1 refuses.
@@ -25,7 +33,7 @@ function read (group: string, file: string): string {
  * @returns false if the kernel has refused for that reason
  */
 export async function limitMemory (group: string, bytes: number): Promise<boolean> {
-  const [directory, file] = [directoryOf(group), isVersion2() ? 'memory.max' : 'memory.limit_in_bytes']
+  const [directory, file] = [directoryOf(group), limitFile()]
   const present = read(group, file)
   if (present === `${bytes}\n`) return true
   if (present === '') createGroup(directory)
@@ -112,6 +120,18 @@ const numberIn = (path: string, pattern = /^(\d+)/): number => Number(pattern.ex
 
 const usageOf = (cpuSeconds: number, memoryBytes: number): Usage | null =>
   Number.isNaN(cpuSeconds + memoryBytes) ? null : { cpuSeconds, memoryBytes }
+
+/** The memory of a group without the caches that the kernel can drop. Files in a tmpfs count. Null if it is missing. */
+export function unreclaimableBytes (group: string): number | null {
+  const stat = read(group, 'memory.stat')
+  const sumOf = (...names: readonly string[]): number =>
+    names.reduce((sum, name) => sum + Number(new RegExp(`^${name} (\\d+)`, 'm').exec(stat)?.[1]), 0)
+  // Version 1 does not tell which part of the kernel's memory is a cache, so only the pages of programs count there.
+  const bytes = isVersion2()
+    ? Number.parseInt(read(group, 'memory.current'), 10) - sumOf('active_file', 'inactive_file', 'slab_reclaimable')
+    : sumOf('total_active_anon', 'total_inactive_anon', 'total_unevictable')
+  return Number.isNaN(bytes) ? null : Math.max(0, bytes)
+}
 
 /** The CPU time and memory of a group. */
 export const cgroupUsage = (group: string): Usage | null => isVersion2()

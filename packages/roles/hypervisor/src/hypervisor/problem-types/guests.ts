@@ -204,7 +204,7 @@ export const guestProblemTypes = {
       ? [
           step(`Give ${service} a mem_limit in the Compose file, which reserves that much for it, and apply the file ` +
             'again.'),
-          step('If no node has that much, add memory or a node.')
+          step("If no node has that much, add memory or a node, or lower the hypervisor's setting reservedMiB.")
         ]
       : [step(`Give ${service} a higher mem_limit in the Compose file, and apply the file again.`)]
   }),

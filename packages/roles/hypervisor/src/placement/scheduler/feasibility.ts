@@ -6,7 +6,8 @@
  */
 
 import {
-  destinationOf, fitsArchitecture, isLost, isPlaced, membershipOf, nodesOf, wasEverPlaced
+  destinationOf, fitsArchitecture, isLost, isPlaced, type Memory, membershipOf, NO_MEMORY, nodesOf, subtractMemory,
+  wasEverPlaced
 } from '@hivemind/contracts'
 import { parseSelector, type Selector, selects } from '@hivemind/role'
 import { predatesImageLayers, predatesReplicas, predatesRunOptions, supportsGuestNetworks } from '../../compat.ts'
@@ -25,11 +26,12 @@ import { groupOf, leaderOf, namespaceOf } from '../cluster/groups.ts'
 import { withRealSize } from '../cluster/nodes.ts'
 import { isGlobal } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
+import { memoryRefusals, neededMemory } from './memory.ts'
 import { CPU_LOAD_MAX, cpuLoadWith, diskMiB, freeDisk, type NodeCapacity, sizeText } from './scoring.ts'
 
 /** Check the state, tags, driver, features, memory, CPUs and storage of a node. */
-export function refusalsOf (vm: Declared, capacity: NodeCapacity): readonly string[] {
-  const { host: { reachable, isDraining, offer }, freeMemoryMiB } = capacity
+export function refusalsOf (vm: Declared, memory: Memory, capacity: NodeCapacity): readonly string[] {
+  const { host: { reachable, isDraining, offer }, freeMemory } = capacity
   if (isPinned(vm) && vm.hint !== capacity.host.id) return ['this replica of a global service is for another node']
   if (!reachable) return ['it is unreachable']
   if (offer === null) return ['it has not reported yet']
@@ -40,8 +42,7 @@ export function refusalsOf (vm: Declared, capacity: NodeCapacity): readonly stri
   if (!offer.drivers.includes(vm.driver))
     refusals.push(`it cannot run ${vm.driver}: ${offer.problems[vm.driver] ?? 'it has no such driver'}`)
   refusals.push(...[machineRefusals, runRefusals, backupRefusals].flatMap(check => check(vm, capacity.host)))
-  if (freeMemoryMiB < vm.memoryMiB)
-    refusals.push(`${sizeText(Math.max(0, freeMemoryMiB))} of memory are free, ${sizeText(vm.memoryMiB)} needed`)
+  refusals.push(...memoryRefusals(vm, memory, freeMemory, offer))
   if (cpuLoadWith(vm, capacity) > CPU_LOAD_MAX) refusals.push(`its ${offer.cpus} CPUs have too many guests`)
   if (offer.storages[vm.storage] === undefined) {
     const problem = offer.problems[storageProblemKey(vm.storage)]
@@ -166,16 +167,17 @@ export function groupRefusals (
     if (home !== undefined && home !== node) return [`${anchor?.name} is on ${view.hosts.get(home)?.name ?? home}`]
   }
   const isFirst = ![vm, ...others].some(isPlaced)
-  let left = capacityAfter(capacity, vm)
+  const memoryOf = (one: Vm): Memory => isVolume(one) ? NO_MEMORY : neededMemory(one, view.hosts)
+  let left = capacityAfter(capacity, vm, memoryOf(vm))
   for (const other of others.map(declared)) {
     const needsRoom = isPlaced(other) || isVolume(other) || (isFirst && isWaitingPartner(other, vm))
     if (nodesOf(other).includes(node) || !needsRoom) continue
     const refusals = [
-      ...refusalsOf(isVolume(other) ? { ...other, cpus: 0, memoryMiB: 0 } : other, left),
+      ...refusalsOf(isVolume(other) ? { ...other, cpus: 0 } : other, memoryOf(other), left),
       ...more(other)
     ]
     if (refusals.length > 0) return refusals.map(refusal => `for ${other.name}, ${refusal}`)
-    left = capacityAfter(left, other)
+    left = capacityAfter(left, other, memoryOf(other))
   }
   return []
 }
@@ -184,7 +186,7 @@ export function groupRefusals (
 const isWaitingPartner = (other: Vm, vm: Vm): boolean =>
   namespaceOf(vm) !== undefined && namespaceOf(other) === namespaceOf(vm) && !wasEverPlaced(other)
 
-const capacityAfter = (capacity: NodeCapacity, vm: Vm): NodeCapacity => ({
-  ...capacity, freeMemoryMiB: capacity.freeMemoryMiB - (isVolume(vm) ? 0 : vm.memoryMiB),
+const capacityAfter = (capacity: NodeCapacity, vm: Vm, memory: Memory): NodeCapacity => ({
+  ...capacity, freeMemory: subtractMemory(capacity.freeMemory, memory),
   reservedMiB: new Map(capacity.reservedMiB).set(vm.storage, (capacity.reservedMiB.get(vm.storage) ?? 0) + diskMiB(vm))
 })

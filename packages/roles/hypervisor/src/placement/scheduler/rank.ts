@@ -3,7 +3,10 @@
  * `feasibility.ts`, and orders the rest by their scores. Pure.
  */
 
-import { destinationOf, hasDisks, isMoving, matchesInstallation } from '@hivemind/contracts'
+import {
+  addMemory, destinationOf, fixedMemory, hasDisks, holdsMemory, isMoving, largestFitMiB, type Memory,
+  matchesInstallation, NO_MEMORY, subtractMemory
+} from '@hivemind/contracts'
 import { factName } from '../../shared/facts.ts'
 import type { Image } from '../../shared/image.ts'
 import { type Declared, declared, hasNode, isJob, isReplica, type PublishedVm, type Vm } from '../../shared/vm.ts'
@@ -14,6 +17,7 @@ import type { Host, PlacementView } from '../view.ts'
 import { Connectivity } from './connectivity.ts'
 import { architectureRefusals, canUseImage, groupRefusals, networkRefusals, refusalsOf } from './feasibility.ts'
 import { withFloor } from './floor.ts'
+import { neededMemory, withMeasuredUse } from './memory.ts'
 import { cpusOf, diskMiB, type NodeCapacity, type Scorer, scoreNode } from './scoring.ts'
 import { moveRefusals } from './transfers.ts'
 
@@ -34,7 +38,7 @@ export interface RankedNode {
 }
 
 interface Allocation {
-  memoryMiB: number
+  memory: Memory
   cpus: number
   guests: number
   /** The number of guests that are moving away. */
@@ -46,7 +50,7 @@ interface Allocation {
   readonly openPlaces: Map<string, number>
   readonly tags: Map<string, number>
   /** By service: the memory that a running replica frees for its successor (see `stopsFirst`). */
-  readonly handedOverMiB: Map<string, number>
+  readonly handedOver: Map<string, Memory>
   /** Guests with published ports. */
   readonly publishing: Declared[]
 }
@@ -138,8 +142,8 @@ export class ClusterCapacity {
     const known = this.#used.get(node)
     if (known !== undefined) return known
     const used = {
-      memoryMiB: 0, cpus: 0, guests: 0, leaving: 0, reservedMiB: new Map(), tags: new Map(), publishing: [],
-      handedOverMiB: new Map(), joining: new Map(), openPlaces: new Map()
+      memory: NO_MEMORY, cpus: 0, guests: 0, leaving: 0, reservedMiB: new Map(), tags: new Map(), publishing: [],
+      handedOver: new Map(), joining: new Map(), openPlaces: new Map()
     }
     this.#used.set(node, used)
     return used
@@ -166,11 +170,11 @@ export class ClusterCapacity {
       const group = vm.replica?.diskGroup
       if (group !== undefined) used.joining.set(group, (used.joining.get(group) ?? 0) + 1)
     }
-    const isAboutToStart = isReplaceable(vm) && vm.run === 0
-    if (vm.wanted === 'stopped' && !isAboutToStart) return
-    used.memoryMiB += vm.memoryMiB
+    if (!holdsMemory(vm)) return
+    const memory = neededMemory(vm, this.#hosts)
+    used.memory = addMemory(used.memory, memory)
     used.cpus += cpusOf(vm)
-    if (stopsFirst(vm)) used.handedOverMiB.set(serviceOf(vm), vm.memoryMiB)
+    if (stopsFirst(vm)) used.handedOver.set(serviceOf(vm), memory)
   }
 
   /** Whether a node has a storage that others use, too. */
@@ -181,7 +185,7 @@ export class ClusterCapacity {
   /** Memory that a node has for more guests; null if it has not reported yet. */
   freeMemoryMiB (node: string): number | null {
     const offer = this.#hosts.get(node)?.offer ?? null
-    return offer === null ? null : offer.memoryMiB - this.#of(node).memoryMiB
+    return offer === null ? null : largestFitMiB(subtractMemory(fixedMemory(offer.memoryMiB), this.#of(node).memory))
   }
 
   /** Guests that are moving away from a node. */
@@ -192,13 +196,14 @@ export class ClusterCapacity {
 
   #capacityOf (host: Host, vm: Declared): NodeCapacity {
     const used = this.#of(host.id)
-    const { memoryMiB, cpus, guests, tags, handedOverMiB } = used
+    const { memory, cpus, guests, tags, handedOver } = used
     const ownMiB = sharedMiB(vm, used)
     const reservedMiB = ownMiB === 0
       ? used.reservedMiB
       : new Map(used.reservedMiB).set(vm.storage, (used.reservedMiB.get(vm.storage) ?? 0) - ownMiB)
-    const freedMiB = stopsFirst(vm) && vm.run === 0 ? handedOverMiB.get(serviceOf(vm)) ?? 0 : 0
+    const freed = stopsFirst(vm) && vm.run === 0 ? handedOver.get(serviceOf(vm)) ?? NO_MEMORY : NO_MEMORY
     const { offer } = host
+    const freeMemory = subtractMemory(addMemory(fixedMemory(offer?.memoryMiB ?? 0), freed), memory)
     let related = { share: 0, count: 0, tag: '' }
     for (const tag of spreadTags(vm)) {
       const count = tags.get(tag) ?? 0
@@ -207,7 +212,7 @@ export class ClusterCapacity {
     }
     return {
       host, guests, related, reservedMiB,
-      freeMemoryMiB: (offer?.memoryMiB ?? 0) - memoryMiB + freedMiB, cpuLoad: cpus / Math.max(1, offer?.cpus ?? 1),
+      freeMemory, freeMemoryMiB: largestFitMiB(freeMemory), cpuLoad: cpus / Math.max(1, offer?.cpus ?? 1),
       hasImage: offer?.images.includes(this.#images.get(vm.image)?.sha256 ?? '') === true
     }
   }
@@ -215,11 +220,12 @@ export class ClusterCapacity {
   /** All nodes for a guest, the best one first. */
   rank (vm: Vm): readonly RankedNode[] {
     const grown = declared(withRealSize(vm, this.#hosts))
-    return [...this.#hosts.values()].map(host => this.#rankHost(grown, host)).sort((one, other) =>
+    const memory = neededMemory(vm, this.#hosts)
+    return [...this.#hosts.values()].map(host => this.#rankHost(grown, memory, host)).sort((one, other) =>
       (other.score ?? -Infinity) - (one.score ?? -Infinity) || (one.name < other.name ? -1 : 1))
   }
 
-  #rankHost (vm: Declared, host: Host): RankedNode {
+  #rankHost (vm: Declared, memory: Memory, host: Host): RankedNode {
     const { id, name } = host
     const capacity = this.#capacityOf(host, vm)
     const byResources = (one: Declared): readonly string[] => [
@@ -228,13 +234,13 @@ export class ClusterCapacity {
       ...networkRefusals(one, host, this.#of(id).publishing, this.#networks),
       ...this.#connectivity.refusals(one, host)
     ]
-    const own = [...refusalsOf(vm, capacity), ...byResources(vm)]
+    const own = [...refusalsOf(vm, memory, capacity), ...byResources(vm)]
     const refusals =
       own.length > 0 ? own : groupRefusals(vm, capacity, { vms: this.#vms, hosts: this.#hosts }, byResources)
     if (refusals.length > 0) return { id, name, score: null, reasons: refusals }
     if (!canUseImage(this.#images.get(vm.image), host))
       return { id, name, score: null, reasons: ['its release cannot use an image with layers'] }
-    const scored = this.#score(vm as PublishedVm, capacity)
+    const scored = withMeasuredUse(this.#score(vm as PublishedVm, capacity), memory, capacity)
     const isNew = !this.#serving.has(serviceOf(vm))
     const { score, reasons } = isNew ? withFloor(scored, vm, capacity, { vms: this.#vms }) : scored
     const isHinted = vm.hint === id || vm.hint === name

@@ -5,6 +5,7 @@
  * it, and having the image raises it. The setting `scorer` names a module that exports another `Scorer` as `score`.
  * That module cannot override `feasibility.ts`.
  */
+import type { Memory } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { type Declared, isProtected, type PublishedVm, type Vm } from '../../shared/vm.ts'
 import { protectedFileMiB } from '../../shared/volume.ts'
@@ -14,7 +15,10 @@ import type { Host } from '../view.ts'
 /** What a node has left for guests. */
 export interface NodeCapacity {
   readonly host: Host
+  /** The largest limit of memory that still fits. */
   readonly freeMemoryMiB: number
+  /** What is free in each count of the replicas without a limit. */
+  readonly freeMemory: Memory
   /** CPUs that guests have been promised, for each CPU of the node. */
   readonly cpuLoad: number
   /** Guests on the node. */

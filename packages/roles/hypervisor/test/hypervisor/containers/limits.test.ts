@@ -1,8 +1,13 @@
-/** The cap of shared memory, and the steps in which disks grow, as tables. */
+/** The cap of shared memory, the peaks of replicas, and the steps in which disks grow, as tables. */
+import { memoryOf, NO_MEMORY } from '@hivemind/contracts'
 import t from 'tap'
-import { sharedCapMiB } from '../../../src/hypervisor/controllers/shared-memory.ts'
+import { promisedCapMiB } from '../../../src/compat.ts'
+import { nextPeaks, type Peaks, reportOf } from '../../../src/hypervisor/controllers/memory-peaks.ts'
+import { fittingReserveMiB } from '../../../src/hypervisor/controllers/offer.ts'
+import { limitedMiB, sharedCapMiB } from '../../../src/hypervisor/controllers/shared-memory.ts'
 import { floorMiB } from '../../../src/hypervisor/os/storages.ts'
 import { nextSizeMiB } from '../../../src/hypervisor/volumes/growth.ts'
+import type { GuestFact } from '../../../src/shared/facts.ts'
 import { restoreVm, type Vm } from '../../../src/shared/vm.ts'
 import { replicaOf } from '../../placement/replica-order.ts'
 
@@ -10,15 +15,64 @@ const GIB = 1_024
 const WEB = restoreVm('web', 'web', { ...replicaOf({ runtime: {} }), wanted: 'running' })
 const db = (memoryMiB: number, wanted = 'running'): Vm => restoreVm('db', 'db', { memoryMiB, wanted })
 
-const CAPS: ReadonlyArray<readonly [string, Vm, runningMiB: number, capMiB: number]> = [
-  ['a stopped guest leaves all memory to be shared', db(300, 'stopped'), 0, 1_000],
-  ['a guest counts before it starts', db(300), 0, 700],
-  ['a guest counts until it has shut down', db(300, 'stopped'), 300, 700],
-  ['a guest counts with the larger limit that it still runs with', db(300), 500, 500],
-  ['an overbooked node still gives the estimate', db(2_000), 0, 128]
+const LIMITS: ReadonlyArray<readonly [string, Vm, runningMiB: number, limitedMiB: number]> = [
+  ['a stopped guest leaves all memory to be shared', db(300, 'stopped'), 0, 0],
+  ['a guest counts before it starts', db(300), 0, 300],
+  ['a guest counts until it has shut down', db(300, 'stopped'), 300, 300],
+  ['a guest counts with the larger limit that it still runs with', db(300), 500, 500]
 ]
-for (const [title, vm, runningMiB, capMiB] of CAPS)
-  t.test(title, async t => t.equal(sharedCapMiB(1_000, [WEB, vm], new Map([['db', runningMiB]])), capMiB))
+for (const [title, vm, runningMiB, expectedMiB] of LIMITS)
+  t.test(title, async t => t.equal(limitedMiB([WEB, vm], new Map([['db', runningMiB]])), expectedMiB))
+
+const CAPS: ReadonlyArray<readonly [string, left: number, kept: number, estimated: number, measured: number, number]> =
+  [
+    ['the cap is what the node has left', 700, 700, 256, 100, 700],
+    ['the estimates of many replicas do not raise it', 700, 700, 3_840, 600, 700],
+    ['a replica that allocates without end does not raise it', 700, 700, 3_840, 1_400, 700],
+    ['after a boot it begins outside the reserve', 700, 0, 3_840, 3_840, 700],
+    ['a raised reserve lowers it only to what the replicas count as', 100, 700, 3_840, 400, 400],
+    ['their estimates are all that they were promised', 100, 700, 256, 600, 256],
+    ['a node that has nothing left still sets a cap', -50, 0, 128, 128, 16]
+  ]
+for (const [title, leftMiB, keptMiB, estimatedMiB, measuredMiB, capMiB] of CAPS) {
+  const needed = { ...NO_MEMORY, estimatedMiB, measuredMiB }
+  t.test(title, async t => t.equal(sharedCapMiB({ leftMiB, keptMiB, needed }), capMiB))
+}
+
+t.test('until the upgrade is finished, an overbooked node still gives the estimates', async t => {
+  t.same([700, -50].map(leftMiB => promisedCapMiB(leftMiB, memoryOf(WEB))), [700, 128])
+})
+
+t.test('the default reserve grows with the node, up to 1 GiB', async t => {
+  t.same([960, 1_920, 4_096, 65_536].map(fittingReserveMiB), [632, 752, 1_024, 1_024])
+})
+
+const [SECOND, HOUR] = [1_000, 3_600_000]
+const RUNNING = { state: 'running', since: 0 } as const
+type Reading = readonly [atMs: number, usedMiB: number, fact?: Partial<GuestFact>]
+
+const PEAKS: ReadonlyArray<readonly [string, inheritedMiB: number, readonly Reading[], number, isSettled: boolean]> = [
+  ['a young program has not settled', 0, [[0, 1], [19 * SECOND, 9]], 12, false],
+  ['the peak outlasts the use', 0, [[0, 90], [20 * SECOND, 9]], 92, true],
+  ['a health check without a result keeps it from settling', 0, [[0, 9], [HOUR, 9, { health: 'starting' }]], 12, false],
+  ['a restart keeps the peak, and must settle again', 0, [[0, 90], [HOUR, 1, { since: HOUR }]], 92, false],
+  ['a program that has crashed has not settled', 0, [[0, 90], [HOUR, 0, { state: 'restarting' }]], 92, false],
+  ['a peak lasts for a whole day', 0, [[0, 9], [23 * HOUR, 90], [24 * HOUR, 9], [47 * HOUR, 9]], 92, true],
+  ['a peak ends after two days', 0, [[0, 90], [24 * HOUR, 9], [48 * HOUR, 9]], 12, true],
+  ['a kill for memory forgets the peak', 200, [[0, 900], [HOUR, 9, { memoryKills: 1 }]], 12, false],
+  ['a replacement reports the peak of its predecessor', 200, [[0, 9], [HOUR - 1, 9]], 200, true],
+  ['after an hour it reports its own', 200, [[0, 9], [HOUR, 9]], 12, true]
+]
+for (const [title, inheritedMiB, readings, peakMiB, isSettled] of PEAKS) {
+  t.test(title, async t => {
+    let known: Peaks | null = null
+    const reports = readings.map(([atMs, usedMiB, more]) => {
+      known = nextPeaks(known, usedMiB, { ...RUNNING, ...more }, atMs)
+      return reportOf(known, inheritedMiB, { ...RUNNING, ...more }, atMs)
+    })
+    t.strictSame(reports.at(-1), { peakMiB, isSettled })
+  })
+}
 
 const STEPS: ReadonlyArray<readonly [string, sizeGiB: number, percent: number, roomGiB: number, nextGiB: number]> = [
   ['a disk that is half empty stays', 2, 50, 100, 2],

@@ -1,0 +1,31 @@
+/** Applies the count of memory in `@hivemind/contracts` to guests and nodes, and explains its refusals. Pure. */
+import { fitsMemory, type Memory, memoryOf } from '@hivemind/contracts'
+import { factName, type HypervisorFact } from '../../shared/facts.ts'
+import { declared, type Vm } from '../../shared/vm.ts'
+import type { PlacementView } from '../view.ts'
+import { type NodeCapacity, type Score, sizeText } from './scoring.ts'
+
+/** More than free resources and the spreading of a few replicas can give, and less than a hint. */
+const PENALTY = 400
+
+/** A guest that moves takes the report of its present node along. */
+export const neededMemory = (vm: Vm, hosts: PlacementView['hosts']): Memory =>
+  memoryOf(declared(vm), hosts.get(vm.parent)?.guests.get(factName(vm.id)))
+
+/** The numbers are those of the measured count, which is the estimated one on a node that measures nothing. */
+export function memoryRefusals (vm: Vm, needed: Memory, free: Memory, offer: HypervisorFact | null): readonly string[] {
+  if (fitsMemory(needed, free, vm.replica?.isFailover)) return []
+  const lack = `${sizeText(Math.max(0, free.measuredMiB))} of memory are free, ${sizeText(needed.measuredMiB)} needed`
+  if (offer?.reservedMiB === undefined) return [lack]
+  const starting = free.settledMiB > free.measuredMiB ? ' until all are measured' : ''
+  return [
+    `${lack} (guests count as ${sizeText(offer.memoryMiB - free.measuredMiB)}${starting}, and the hypervisor's ` +
+    `setting reservedMiB keeps ${sizeText(offer.reservedMiB)})`
+  ]
+}
+
+/** A node that has room only by the estimates is the last choice. */
+export function withMeasuredUse (given: Score, needed: Memory, { freeMemory }: NodeCapacity): Score {
+  if (freeMemory.measuredMiB >= needed.measuredMiB) return given
+  return { score: given.score - PENALTY, reasons: ['its replicas have used most of its memory', ...given.reasons] }
+}

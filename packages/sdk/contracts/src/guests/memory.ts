@@ -1,0 +1,114 @@
+/**
+ * How the memory of guests is counted, by `placement` and by the deployer alike. Pure.
+ *
+ * A guest with a limit always counts as that limit. For replicas without one there are two counts, and a guest fits if
+ * either has room: a fixed estimate for each replica, and what their nodes have measured.
+ */
+import * as z from 'zod'
+import type { ServiceSpec } from '../applications/application.ts'
+import { lacksMemoryLimit, memoryMiBOf, REPLICA_DEFAULTS, type ReplicaFields } from './replica.ts'
+
+/** The capability of hypervisors that measure replicas, and that keep the cap of these out of their reserve. */
+export const MEASURED_MEMORY = 'hypervisor.measured-memory/1'
+
+/** What a replica may grow by before a report says so. */
+export const MEMORY_MARGIN = { share: 0.25, leastMiB: 16 } as const
+
+/** What a node reports about a replica without a limit. Absent up to release 0.1.5, and until `upgrade finish`. */
+export const memoryReport = z.object({
+  /** The most that it has recently used, without the page cache. */
+  peakMiB: z.int().min(0).max(67_108_864),
+  /** Whether its program has run for long enough to be judged by that. */
+  isSettled: z.boolean()
+})
+export type MemoryReport = z.output<typeof memoryReport>
+
+/** An amount of memory in each count: what guests take, or what a node has free. */
+export interface Memory {
+  /** Each replica without a limit counts as its estimate. */
+  readonly estimatedMiB: number
+  /** It counts as its peak with the margin, and at least as its estimate until it has settled. */
+  readonly measuredMiB: number
+  /** What `measuredMiB` becomes if all replicas settle at their present peaks. */
+  readonly settledMiB: number
+  /** It counts as its bare peak. */
+  readonly peakMiB: number
+}
+
+export const fixedMemory = (mib: number): Memory =>
+  ({ estimatedMiB: mib, measuredMiB: mib, settledMiB: mib, peakMiB: mib })
+
+export const NO_MEMORY = fixedMemory(0)
+
+const combine = (one: Memory, other: Memory, sign: number): Memory => ({
+  estimatedMiB: one.estimatedMiB + sign * other.estimatedMiB, measuredMiB: one.measuredMiB + sign * other.measuredMiB,
+  settledMiB: one.settledMiB + sign * other.settledMiB, peakMiB: one.peakMiB + sign * other.peakMiB
+})
+
+export const addMemory = (one: Memory, other: Memory): Memory => combine(one, other, 1)
+export const subtractMemory = (one: Memory, other: Memory): Memory => combine(one, other, -1)
+
+/** The fields of a guest's definition that the count needs. */
+export interface MemoryUser {
+  /** Its limit, or its estimate. */
+  readonly memoryMiB: number
+  readonly run?: number
+  readonly replica?: Pick<ReplicaFields, 'sharesMemory' | 'inheritedMiB' | 'isFailover'> | undefined
+}
+
+/** The fields of a node's fact about that guest. */
+const memoryFact = z.object({ run: z.int(), memory: memoryReport.optional() })
+type MemoryFact = z.output<typeof memoryFact>
+
+export function memoryOf ({ memoryMiB, run, replica }: MemoryUser, fact?: MemoryFact): Memory {
+  if (replica?.sharesMemory !== true) return fixedMemory(memoryMiB)
+  const peakMiB = fact?.memory?.peakMiB ?? replica.inheritedMiB ?? 0
+  const settledMiB = Math.ceil(peakMiB * (1 + MEMORY_MARGIN.share)) + MEMORY_MARGIN.leastMiB
+  // A report may be from before a restart.
+  const isSettled = fact?.memory?.isSettled === true && fact.run === run
+  const measuredMiB = isSettled ? settledMiB : Math.max(memoryMiB, settledMiB)
+  return { estimatedMiB: memoryMiB, measuredMiB, settledMiB, peakMiB }
+}
+
+type Definition = Readonly<Record<string, unknown>>
+
+/** `memoryOf` for a definition and a fact that have not been parsed. */
+export const memoryOfDefinition = (definition: Definition, fact: unknown): Memory => memoryOf(
+  { ...definition, memoryMiB: Number(definition['memoryMiB'] ?? REPLICA_DEFAULTS.memoryMiB) },
+  memoryFact.safeParse(fact).data)
+
+/** What a new replica of a service counts as. */
+export const memoryOfSpec = (spec: ServiceSpec, inheritedMiB?: number): Memory =>
+  memoryOf({
+    memoryMiB: memoryMiBOf(spec),
+    replica: lacksMemoryLimit(spec) ? { sharesMemory: true, inheritedMiB } : {}
+  })
+
+interface MemoryHolder {
+  readonly wanted?: string
+  readonly run?: number
+  readonly volumes?: readonly unknown[] | undefined
+  readonly replica?: Pick<ReplicaFields, 'runtime'> | undefined
+}
+
+/**
+ * Whether a guest counts on its node: it should run, or it is a replica that is about to start. One with volumes or
+ * with the network of another service does not count before its start, for which its predecessor stops.
+ */
+export const holdsMemory = ({ wanted, run, volumes = [], replica }: MemoryHolder): boolean => wanted === 'running' ||
+  (replica !== undefined && run === 0 && volumes.length === 0 && replica.runtime?.networkOf === undefined)
+
+/**
+ * Whether a node with `free` can take a guest. The estimates do not let the successor of a lost replica in where the
+ * peaks leave no room for it: the kernel would kill the largest replica there, and so spread the outage.
+ */
+export function fitsMemory (needed: Memory, free: Memory, isFailover = false): boolean {
+  const left = subtractMemory(free, needed)
+  return left.measuredMiB >= 0 || (left.estimatedMiB >= 0 && (!isFailover || left.peakMiB >= 0))
+}
+
+/** Whether there may be room for a guest once the replicas that start have been measured. */
+export const fitsOnceSettled = (needed: Memory, free: Memory): boolean => free.settledMiB >= needed.measuredMiB
+
+/** The largest limit that fits. */
+export const largestFitMiB = (free: Memory): number => Math.max(free.estimatedMiB, free.measuredMiB)
