@@ -6,9 +6,9 @@
  */
 
 import {
-  APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, isPrivateList, JOBS, newResourceOptions, type Plan, PROTECTED_VOLUMES,
-  RELEASE_SNAPSHOT_SUPPORT, REPLICAS_FEATURE, ROUTE_ACCESS, RULE_OWNERS, RUNTIME_OPTIONS, readFacts, type ServiceSpec,
-  SHARED_DISKS, STORED_VARIABLES, withoutAppArmor
+  APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, isPrivateList, JOBS, MEASURED_MEMORY, newResourceOptions, type Plan,
+  PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT, REPLICAS_FEATURE, ROUTE_ACCESS, RULE_OWNERS, RUNTIME_OPTIONS, readFacts,
+  type ServiceSpec, SHARED_DISKS, STORED_VARIABLES, withoutAppArmor
 } from '@hivemind/contracts'
 import type { NamedSpec } from './state/applications.ts'
 import type { View } from './view.ts'
@@ -115,6 +115,9 @@ export const supportsVariables = capability(STORED_VARIABLES)
 
 /** A hypervisor that went back to release 0.1.3 would neither find the files on a shared disk, nor ever delete it. */
 export const supportsSharedDisks = capability(SHARED_DISKS)
+
+/** Release 0.1.5 measures no replica, and counts each without a limit as its estimate. */
+export const supportsMeasuredMemory = capability(MEASURED_MEMORY)
 
 /** Release 0.1.4 has no records of access rules, and cannot read a revision whose routes have `auth`. */
 export const supportsRouteAccess = capability(ROUTE_ACCESS)

@@ -1,4 +1,4 @@
-/** Checks whether a change fits: on the disks, into the quota of a token, and within the limits of the log. Pure. */
+/** Checks whether a change fits: into disks and memory, the quota of a token, and the limits of the log. Pure. */
 
 import { APPLICATION_LIMITS, type Consequence, exposuresOf, partIn, VARIABLE_LIMITS } from '@hivemind/contracts'
 import { coversApp } from '@hivemind/role'
@@ -8,12 +8,13 @@ import { releaseQuotaRefusals, runRefusals, scopedScaleRefusals } from '../relea
 import { quotaRefusals, withDefaultLimits } from '../releases/scope/quota.ts'
 import { APPLICATIONS_MAX, budgetRefusals, networkShareRefusals } from '../releases/scope/shares.ts'
 import { type DefinedVolume, diskRefusals, newVolumeRefusals, scaleDiskRefusals } from '../releases/space/fit.ts'
+import { memoryRefusals } from '../releases/space/memory.ts'
 import type { ScaledService } from '../state/history.ts'
 import { volumeName } from '../state/names.ts'
 import { namesIn, setsIn } from '../state/variable-sets.ts'
 import {
-  type Change, type ChangeWith, type Filling, fillingOf, growingServices, type ProposedRestore, runningCounts,
-  type Service, writesRelease
+  asRunning, type Change, type ChangeWith, type Filling, fillingOf, growingServices, type ProposedRestore,
+  runningCounts, type Service, writesRelease
 } from './change.ts'
 import { refuse } from './check.ts'
 
@@ -74,6 +75,9 @@ function servicesWithDisks ({ app, before, snapshot }: Change): Service[] {
   const left = Map.groupBy(snapshot.replicasOf(app).filter(one => !one.isRun), one => one.service)
   return before.services.map(one => one.isStopped ? { ...one, replicas: left.get(one.name)?.length ?? 0 } : one)
 }
+
+export const statedMemory = ({ app, before, after, snapshot }: Change): Consequence[] =>
+  refuse(memoryRefusals(app, asRunning(before), asRunning(after), snapshot))
 
 export function releaseLimits (change: ChangeWith<'release'>): Consequence[] {
   const { app, after, release, inventory, snapshot, caller } = change

@@ -2,11 +2,12 @@
  * The schedules of the backups and standbys of a release, and what its plan says about them. They belong to the release
  * and not to its revisions, so changing a schedule restarts nothing. Pure.
  */
-import { GUEST_KINDS, memoryMiBOf, type ServiceSpec } from '@hivemind/contracts'
+import { addMemory, GUEST_KINDS, memoryOfSpec, NO_MEMORY, type ServiceSpec } from '@hivemind/contracts'
 import { supportsProtectedVolumes } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
 import { type Application, isProtected, type NamedSpec, ownValue, protectionOf } from '../state/applications.ts'
+import { servicePeakMiB } from '../rollout/model/memory.ts'
 import { colocatedGroups } from '../state/colocation.ts'
 import { currentRelease, type ScaledService } from '../state/history.ts'
 import { TAGS } from '../state/names.ts'
@@ -116,10 +117,11 @@ export const spreadStandbys = (standbys: Standbys, services: readonly ScaledServ
 
 /** How many nodes have the memory and the tags for a group. `placement` checks the rest, and reports it in `status`. */
 function countFittingNodes (app: string, group: readonly ScaledService[], snapshot: Snapshot): number {
-  const neededMiB = group.reduce((sum, { spec, replicas }) => sum + (spec.job ? 0 : replicas * memoryMiBOf(spec)), 0)
+  const needed = group.filter(({ spec }) => !spec.job).flatMap(({ name, spec, replicas }) =>
+    new Array(replicas).fill(memoryOfSpec(spec, servicePeakMiB(app, name, snapshot)))).reduce(addMemory, NO_MEMORY)
   const own = snapshot.ownedBy(app, GUEST_KINDS.guest)
     .filter(({ tags }) => group.some(({ name }) => name === tags[TAGS.service]))
-  return snapshot.nodesFor(group.map(({ spec }) => spec), neededMiB, own).length
+  return snapshot.nodesFor(group.map(({ spec }) => spec), needed, own).length
 }
 
 /** @param asked - the standbys that the file names */

@@ -3,19 +3,25 @@
  * that the deployer asks. It never changes, so all decisions of one pass see the same state. Pure.
  */
 import {
+  addMemory,
   BACKUP_RECORD,
   fitsArchitecture,
+  fitsMemory,
+  fixedMemory,
   GUEST_KINDS,
   GUEST_TOPICS,
   HYPERVISOR_OFFERS,
+  holdsMemory,
   isLeaving,
   MACHINE,
+  type Memory,
+  memoryOfDefinition,
+  NO_MEMORY,
   type ObservedReplica,
   POOL,
   pickFields,
   RELEASE_SNAPSHOT,
   RELEASE_SNAPSHOTS,
-  REPLICA_DEFAULTS,
   type ReleaseSnapshot,
   type ReplacementSet,
   type ReplicaFields,
@@ -32,7 +38,8 @@ import {
   rulesDuring,
   type ServiceSpec,
   SHADOW,
-  SHADOW_TALLIES
+  SHADOW_TALLIES,
+  subtractMemory
 } from '@hivemind/contracts'
 import { type MemberRow, parseSelector, type ResourceRow, selects } from '@hivemind/role'
 import { RUN, type Run } from '../kinds.ts'
@@ -108,8 +115,8 @@ class Resources {
   /** The IDs of the nodes that were switched off. */
   readonly fenced: ReadonlySet<unknown>
   readonly restores: readonly Restore[]
-  /** The memory of the guests that should run, by the ID of their node. */
-  readonly usedMiB = new Map<string, number>()
+  /** The guests that take memory, by the ID of their node. */
+  readonly memoryHolders: ReadonlyMap<string, readonly ResourceRow[]>
 
   constructor (rows: readonly ResourceRow[]) {
     const machines = readRows(MACHINES, rows)
@@ -137,7 +144,8 @@ class Resources {
     this.reservations = Map.groupBy(reservations, ({ application }) => application)
     this.fenced = new Set(rows.filter(row => row.kind === GUEST_KINDS.fence && row.definition['isOff'] === true)
       .map(({ definition }) => definition['node']))
-    for (const row of rows) this.usedMiB.set(row.parent, (this.usedMiB.get(row.parent) ?? 0) + reservedMiBOf(row))
+    this.memoryHolders =
+      Map.groupBy(rows.filter(row => row.kind === GUEST_KINDS.guest && holdsMemory(row.definition)), row => row.parent)
   }
 }
 
@@ -154,11 +162,6 @@ const readReleaseSnapshots = (rows: readonly ResourceRow[]): RecordedSnapshot[] 
   const snapshot = readRow(RELEASE_SNAPSHOT, row)
   return snapshot === undefined ? [] : { ...snapshot, row }
 }).sort((one, other) => one.release - other.release)
-
-const reservedMiBOf = ({ kind, definition }: ResourceRow): number =>
-  kind === GUEST_KINDS.guest && definition['wanted'] === 'running'
-    ? Number(definition['memoryMiB'] ?? REPLICA_DEFAULTS.memoryMiB)
-    : 0
 
 const byName = (one: ResourceRow, other: ResourceRow): number => one.name < other.name ? -1 : 1
 
@@ -344,19 +347,29 @@ export class Snapshot {
     return fitsArchitecture(this.imageArchitecture(image), this.nodeArchitecture(id))
   }
 
+  memoryOf (row: ResourceRow): Memory { return memoryOfDefinition(row.definition, this.factOf(row)) }
+
+  /** @returns undefined for a node that has not reported */
+  freeMemoryOf (node: string, counts: (guest: ResourceRow) => boolean = () => true): Memory | undefined {
+    const offeredMiB = this.#offers.get(node)?.facts.node.memoryMiB
+    const guests = this.#resources.memoryHolders.get(node)?.filter(counts) ?? []
+    const used = guests.map(row => this.memoryOf(row)).reduce(addMemory, NO_MEMORY)
+    return offeredMiB === undefined ? undefined : subtractMemory(fixedMemory(offeredMiB), used)
+  }
+
   /**
    * The nodes with the tags and the processor for these services, and that much free memory. `placement` checks more.
    *
    * @param leaving - guests whose memory counts as free
    */
-  nodesFor (specs: readonly ServiceSpec[], neededMiB: number, leaving: readonly ResourceRow[] = []): MemberRow[] {
+  nodesFor (specs: readonly ServiceSpec[], needed: Memory, leaving: readonly ResourceRow[] = []): MemberRow[] {
     const selectors = specs.flatMap(({ container }) => container.nodeTags || []).map(text => parseSelector(text))
-    const freeMiBOf = (node: string): number =>
-      (this.#offers.get(node)?.facts.node.memoryMiB ?? 0) - (this.#resources.usedMiB.get(node) ?? 0) +
-      leaving.reduce((sum, row) => sum + (row.parent === node ? reservedMiBOf(row) : 0), 0)
+    const leavers = new Set(leaving)
+    const hasRoom = (node: string): boolean =>
+      fitsMemory(needed, this.freeMemoryOf(node, row => !leavers.has(row)) ?? NO_MEMORY)
     return this.view.members.filter(node => this.takesGuests(node) && !this.isLeaving(node) &&
       specs.every(({ image }) => this.#runsImage(node, image)) &&
-      freeMiBOf(node.id) >= neededMiB && selectors.every(selector => selects(selector, node.tags ?? {})))
+      selectors.every(selector => selects(selector, node.tags ?? {})) && hasRoom(node.id))
   }
 
   /**

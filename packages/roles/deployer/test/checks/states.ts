@@ -147,3 +147,11 @@ export function placeGuests (deployer: Deployer, report: object = {}, freeMiB = 
     ]
   })
 }
+
+/** Each of the nodes offers that much. */
+export function offerMemory ({ role }: Deployer, memoryMiB: number, ids = ['a']): void {
+  role.apply({
+    members: ids.map(id => ({ id, name: id, addresses: [], reachable: true })),
+    feeds: ids.map(id => feed(GUEST_TOPICS.hypervisors, id, { node: { ...NODE, memoryMiB } }))
+  })
+}

@@ -36,8 +36,8 @@ export const config = z.strictObject({
     directory: path.describe('It must exist on each node.'),
     keep: z.int().min(1).max(10_000).default(7).describe('How many archives of each guest stay there.')
   }).optional().describe('Where the action `export` writes archives of guests.'),
-  reservedMiB: z.int().min(0).optional().describe('Memory of a node that guests do not get; by default 512 MiB and an ' +
-    'eighth of its memory, up to 1024. A cluster that first enabled the role before release 0.1.6 has 1024.'),
+  reservedMiB: z.int().min(0).optional().describe('Memory of a node that guests do not get; by default 512 MiB and ' +
+    'an eighth of its memory, up to 1024. A cluster that first enabled the role before release 0.1.6 has 1024.'),
   lowPorts: z.array(z.int().min(1).max(1_023)).max(64).optional()
     .describe('Ports below 1024 that guests may publish, such as 80 and 443; by default none.'),
   port: z.int().min(0).max(65_535).default(7_456)

@@ -5,7 +5,7 @@
  * many disks as they may.
  */
 import {
-  GUEST_KINDS, protectedFileMiB, type ReplicaFields, type ServiceSpec, SHARED_DISK_REPLICAS_MAX
+  GUEST_KINDS, NO_MEMORY, protectedFileMiB, type ReplicaFields, type ServiceSpec, SHARED_DISK_REPLICAS_MAX
 } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -58,9 +58,10 @@ const diskMiBOf = (spec: ServiceSpec, snapshot: Snapshot): number =>
   spec.container.diskMiB ?? firstDiskMiB(spec, snapshot)
 
 /** The nodes that any of these services may get, also those that are unreachable at the moment. */
-function nodesOf (services: readonly GrowingService[], snapshot: Snapshot): readonly MemberRow[] {
+export function nodesOf (services: readonly ScaledService[], snapshot: Snapshot): readonly MemberRow[] {
   if (services.some(({ spec }) => spec.pool !== undefined)) return []
-  const nodes = services.flatMap(({ spec }) => [...snapshot.eligibleNodes(spec), ...snapshot.nodesFor([spec], 0)])
+  const nodes = services
+    .flatMap(({ spec }) => [...snapshot.eligibleNodes(spec), ...snapshot.nodesFor([spec], NO_MEMORY)])
   return [...new Set(nodes)].filter(node => !snapshot.isLeaving(node))
 }
 

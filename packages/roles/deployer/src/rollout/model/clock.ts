@@ -62,6 +62,8 @@ export const LIMITS_MS = {
   overlap: 20_000,
   /** How long a replica may lack a node, or a service its replicas. */
   placing: 30_000,
+  /** How long a replica may lack a node while others start, which count as larger than they may turn out to be. */
+  measuring: 600_000,
   /** How long a node may take to fetch the images of a replica. */
   preparing: 900_000,
   /** How long a node may report the same problem while it prepares or starts a replica. */

@@ -9,6 +9,7 @@ import type { ServiceVersion } from '../../state/applications.ts'
 import { type Ingress, ingressesOf, probeOf, TAGS, targetsOf } from '../../state/names.ts'
 import type { Replica } from '../../state/snapshot.ts'
 import { LIMITS_MS } from '../model/clock.ts'
+import { awaitsMeasurement } from '../model/memory.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { leadsTo } from './offers.ts'
 
@@ -60,9 +61,16 @@ export function preparationGate (replica: Replica, rollout: RolloutState): Gate 
   const { phase, row } = replica
   if (phase !== 'placing' && phase !== 'preparing') return null
   const note = phase === 'placing' ? 'it has no node' : `${replica.node?.name ?? 'its node'} prepares it`
-  const isLate = rollout.clock.hasLasted(`${phase} ${row.id}`, LIMITS_MS[phase])
+  const isLate = phase === 'placing'
+    ? lacksNodeForTooLong(replica, rollout)
+    : rollout.clock.hasLasted(`preparing ${row.id}`, LIMITS_MS.preparing)
   return waiting(withProblem(note, replica), isStuck(replica, rollout) || isLate)
 }
+
+/** On a small node, the replicas of one release get their room in several rounds. */
+const lacksNodeForTooLong = (replica: Replica, { snapshot, clock }: RolloutState): boolean =>
+  clock.hasLasted(`measuring ${replica.row.id}`, LIMITS_MS.measuring) ||
+  (!awaitsMeasurement(replica, snapshot) && clock.hasLasted(`placing ${replica.row.id}`, LIMITS_MS.placing))
 
 /** A node that makes progress changes its message, so a message that stays the same for long is an error. */
 export const isStuck = ({ phase, problem, row }: Replica, { clock }: RolloutState): boolean =>

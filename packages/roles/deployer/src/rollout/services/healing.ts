@@ -5,7 +5,7 @@
  * Both keep their state in tags of the replica, which are written together with the decision. So a new holder repeats
  * neither a restart nor a move.
  */
-import { memoryMiBOf, restartedReplica } from '@hivemind/contracts'
+import { memoryOfSpec, restartedReplica } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
 import { backoffMs } from '@hivemind/system'
 import { isLegacySpec } from '../../compat.ts'
@@ -13,6 +13,7 @@ import type { ServiceVersion } from '../../state/applications.ts'
 import { TAGS } from '../../state/names.ts'
 import type { Replica } from '../../state/snapshot.ts'
 import { LIMITS_MS } from '../model/clock.ts'
+import { servicePeakMiB } from '../model/memory.ts'
 import { change, type Operation } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 
@@ -114,9 +115,10 @@ export function spread (version: ServiceVersion, own: readonly Replica[], rollou
  * because a guest would keep its pool from deleting them.
  */
 export function candidateNodes (
-  { spec }: ServiceVersion, replicas: readonly Replica[], { snapshot }: RolloutState
+  { name, spec }: ServiceVersion, replicas: readonly Replica[], { name: app, snapshot }: RolloutState
 ): readonly MemberRow[] {
-  return snapshot.nodesFor([spec], memoryMiBOf(spec)).filter(node => !snapshot.isOfPool(node))
+  const needed = memoryOfSpec(spec, servicePeakMiB(app, name, snapshot))
+  return snapshot.nodesFor([spec], needed).filter(node => !snapshot.isOfPool(node))
     .sort((one, other) => countOn(one, replicas) - countOn(other, replicas) || (one.name < other.name ? -1 : 1))
 }
 

@@ -1,6 +1,6 @@
 /** Turns a revision into the guest resource of a new replica, which the role `placement` then gives a node. Pure. */
 import { GUEST_KINDS, type ReplicaFields, replicaDefinition, startedReplica } from '@hivemind/contracts'
-import { isLegacySpec, supportsSharedDisks } from '../../compat.ts'
+import { isLegacySpec, supportsMeasuredMemory, supportsSharedDisks } from '../../compat.ts'
 import type { Run } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { diskGroupOf } from '../../state/disk-groups.ts'
@@ -8,6 +8,7 @@ import { networkName, TAGS, volumeName } from '../../state/names.ts'
 import { isAdminOnly, isTrusted, labelOf, partsOf } from '../../state/ownership.ts'
 import type { Machine } from '../../state/snapshot.ts'
 import { firstDiskMiB } from '../model/first-sizes.ts'
+import { servicePeakMiB } from '../model/memory.ts'
 import { type Cause, create, type Operation } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { offersOf } from './offers.ts'
@@ -22,6 +23,8 @@ export interface NewReplica {
   readonly hint?: string | undefined
   readonly hostname?: string | undefined
   readonly cause?: Cause
+  /** Whether it takes the place of a replica whose node was lost. */
+  readonly isFailover?: boolean
   /** The run that the guest is for. Its release is the one that serves, even while another is on trial. */
   readonly run?: Pick<Run, 'number' | 'release' | 'attachHash'>
 }
@@ -44,7 +47,7 @@ export function missingPrerequisite (version: ServiceVersion, rollout: RolloutSt
 }
 
 export function createReplica (version: ServiceVersion, replica: NewReplica, rollout: RolloutState): Operation {
-  const { name, isStarted, reason, machine, hint, hostname, cause, run } = replica
+  const { name, isStarted, reason, machine, hint, hostname, cause, isFailover, run } = replica
   const after = isLegacySpec(version.spec) ? [] : awaitedBy(version, rollout)
   const { revision, secret, images } = version
   const spec = withAliasResources(rollout.name, version)
@@ -53,6 +56,8 @@ export function createReplica (version: ServiceVersion, replica: NewReplica, rol
     application: rollout.name, service: version.name, revision, spec, secret, hostname,
     diskGroup: supportsSharedDisks(rollout.snapshot.view) ? diskGroup : undefined,
     firstDiskMiB: firstDiskMiB(spec, rollout.snapshot),
+    inheritedMiB: run ? undefined : servicePeakMiB(rollout.name, version.name, rollout.snapshot),
+    isFailover: (isFailover && supportsMeasuredMemory(rollout.snapshot.view)) || undefined,
     networks: networksOf(rollout.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
     volumeName: volume => volumeName(rollout.name, volume), services: run ? [] : offersOf(version, rollout), run,

@@ -150,7 +150,7 @@ function hintFor (
 
 function creationReason (
   rollout: RolloutState, machine?: Machine, replaced?: readonly [Replica, string]
-): Pick<NewReplica, 'reason' | 'cause'> {
+): Pick<NewReplica, 'reason' | 'cause' | 'isFailover'> {
   // The cause is the new machine or the new release, whichever came later.
   if (machine !== undefined)
     return { reason: `it is for the machine ${machine.node.name}`, cause: rollout.lastChangeOf([machine.row]) }
@@ -159,7 +159,7 @@ function creationReason (
   const isOwnDecision = [TAGS.healed, TAGS.movesTo].some(tag => tag in old.row.tags)
   const cause = nodeLossCause(old, rollout)
   return {
-    reason: `it replaces ${old.row.name}: ${reason}`,
+    reason: `it replaces ${old.row.name}: ${reason}`, isFailover: old.phase === 'unknown' || old.phase === 'lost',
     cause: cause === undefined && isOwnDecision ? old.row.changedIndex : cause
   }
 }

@@ -7,7 +7,8 @@ import { TAGS } from '../../../src/state/names.ts'
 import { ADMIN, type Deployer } from '../../deployer.ts'
 import { USES_KEY } from '../orders.ts'
 import {
-  addToken, dropCapability, feed, JOB, joinNetwork, MOUNT, NODE, OFFERS_NETWORK, patchApp, placeGuests, SITE
+  addToken, dropCapability, feed, JOB, joinNetwork, MOUNT, NODE, OFFERS_NETWORK, offerMemory, patchApp, placeGuests,
+  SITE
 } from '../states.ts'
 import { APPLIES, type Cases, RELEASES, SHRINKING, STARTS, TAKEOVER, token } from './case.ts'
 
@@ -113,6 +114,12 @@ export const SERVICES: Cases = {
     web: { ...MOUNT, container: { diskMiB: 1_229 } }, disturb: deployer => placeGuests(deployer, {}, 768),
     line: /^refusal: it needs (1.2 GiB of disk for web|2.0 GiB of disk for the volume data), but a has 768.0 MiB/,
     orders: ['apply', ...STARTS, 'restore'], spared: [...SHRINKING, 'rollback', 'restart', 'env', 'copy']
+  },
+  statedMemory: {
+    web: { container: { memoryMiB: 2_048 } }, next: { container: { memoryMiB: 4_096 } },
+    disturb: deployer => offerMemory(deployer, 1_024),
+    line: /^refusal: web needs (2 times )?[24].0 GiB of memory, but a has 1.0 GiB .*reservedMiB/,
+    orders: ['apply', 'scale up', ...STARTS], spared: [...SHRINKING, 'rollback', 'restart', 'env']
   },
   releaseLimits: {
     web: { ...MOUNT, environment: { MODE: 'test' } }, disturb: useUpSecrets,

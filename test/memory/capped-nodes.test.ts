@@ -1,0 +1,97 @@
+/**
+ * Goal: nodes take replicas by the memory that these really use, survive the loss of a full node, and name a replica
+ * that allocates without end. Method: three real agents, whose reserve leaves each of them 760 MiB for guests.
+ *
+ * Roles: deployer, hypervisor.
+ */
+import { writeFileSync } from 'node:fs'
+import { totalmem } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { importTools } from '../guests/own-disk.ts'
+import { AppHosts, appsUnavailable, HOSTS } from '../support/app-hosts.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { expectOk, run, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+
+const skip = appsUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const GUESTS_MIB = 760
+const PATIENCE_MS = 300_000
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup)
+t.teardown(() => cleanup.run())
+
+const service = (replicas: number, script: string, more: object = {}): object => ({
+  image: 'tools', network_mode: 'none', storage_opt: { size: '32M' }, deploy: { replicas },
+  command: ['sh', '-c', `trap exit TERM; echo started >> /starts; ${script} & wait`], ...more
+})
+/** The buffer of dd stays full, because nobody reads the pipe. */
+const holding = (mib: number): string => `dd if=/dev/zero bs=${mib}M count=1 | sleep 3600`
+
+async function apply (name: string, services: object): Promise<void> {
+  const file = join(cluster.fleet.directory, `${name}.yaml`)
+  writeFileSync(file, JSON.stringify({ name, services }))
+  expectOk(await cluster.apply(file, ['--yes', '--wait', '10m']))
+}
+
+const replicasOf = async (app: string) => (await cluster.status(app)).replicas
+
+const problems = async () => (await cluster.living.client.call('problem-list', {})).items
+const problemWith = async (cause: RegExp) =>
+  await until(`a problem with ${cause}`, async () => (await problems()).find(one => cause.test(one.cause)), PATIENCE_MS)
+
+t.before(async () => {
+  await cluster.fleet.init('a')
+  for (const name of ['b', 'c']) await cluster.fleet.join(name, 'a', ['--voter'])
+  const reservedMiB = Math.floor(totalmem() / 2 ** 20) - GUESTS_MIB
+  await cluster.hivemind('role', 'enable', 'hypervisor', '--set', `reservedMiB=${reservedMiB}`)
+  await importTools(cluster)
+})
+
+t.test('each node takes a sixth replica, for which neither the estimates nor the page cache leave room', async t => {
+  await apply('shop', {
+    large: service(3, holding(400)),
+    tiny: service(15, 'dd if=/dev/zero of=/cached bs=64k count=256; sleep 3600', { depends_on: ['large'] })
+  })
+  t.strictSame(HOSTS.map(host => cluster.containers(host).length), [6, 6, 6])
+})
+
+t.test('when a node dies, the others keep what they had, and take only the replicas that fit', async t => {
+  const before = [...cluster.containers('a'), ...cluster.containers('b')]
+  await cluster.lose('c')
+  await until('two successors', () => cluster.containers().length === before.length + 2, PATIENCE_MS)
+  const { type } = await problemWith(
+    /large.* has no node: .* of memory are free, 521.0 MiB needed \(guests count as [\d.]+ MiB, .* reservedMiB keeps/)
+  t.equal(type, 'no-node')
+  t.strictSame(before.filter(bundle => !cluster.containers().includes(bundle)), [])
+  t.strictSame((await replicasOf('shop')).filter(({ restarts }) => restarts > 0), [])
+  t.strictSame((await problems()).filter(({ type }) => type === 'out-of-memory'), [])
+})
+
+t.test('a replica that allocates without end is named, and harms neither the log nor one with a limit', async t => {
+  await apply('bank', { steady: service(2, holding(24), { mem_limit: '32m' }) })
+  const words = [
+    'app',
+    'exec',
+    'shop',
+    'tiny',
+    '--data-dir',
+    cluster.living.dataDir,
+    '--',
+    'sh',
+    '-c',
+    'tail /dev/zero'
+  ]
+  t.equal((await run(words)).code, 137)
+  // The estimates of seven replicas would raise the cap to 896 MiB.
+  await problemWith(/service tiny of shop was killed .* share 728.0 MiB/)
+  t.strictSame((await replicasOf('bank')).map(({ restarts, memoryKills }) => restarts + memoryKills), [0, 0])
+  t.match(await cluster.hivemind('volume', 'define', 'later'), /defined/)
+})
