@@ -99,6 +99,30 @@ t.test('commands of volumes list and discard the kept disk, and move the volume'
   await until('the moved data', async () => (await rows('staging')).join() === 'first,trial')
 })
 
+const keptIds = async (): Promise<unknown[]> => (await list('volume disks')).map(({ id }) => id).sort()
+const idOfCopy = async () => (await list('volume list')).find(({ name }) => name === 'staging_data')?.['id']
+
+t.test('a refresh deletes the disks of earlier refreshes, but only once its services work', async t => {
+  const refresh = async (...words: string[]) => expectOk(await cluster.run([...REFRESH.split(' '), '--yes', ...words]))
+  const ofRestore = await idOfCopy()
+  await type('app restore staging --yes --wait 2m')
+  t.notMatch((await refresh()).stderr, 'this deletes')
+  for (let count = 1; count < 3; count++) {
+    const [[earlier], present] = [(await keptIds()).filter(id => id !== ofRestore), await idOfCopy()]
+    t.match((await refresh()).stderr, new RegExp(`this deletes the disks that earlier refreshes.*\\(${earlier}, `))
+    t.strictSame(await keptIds(), [ofRestore, present].sort())
+  }
+  t.match(await type('volume disks'), /^staging_data +. +stopped +[\d.]+ MiB +\d+ min ago /m)
+
+  const [before, present] = [await keptIds(), await idOfCopy()]
+  await rows('blog', 'poison')
+  await type('app backup blog')
+  await refresh('--detach')
+  await until('its failing check', async () => (await type('app logs staging --health')).includes('poison'))
+  t.strictSame(await keptIds(), [...before, present].sort())
+  await type('app restore staging --undo --yes --wait 2m')
+})
+
 t.test('the advice leads back to the data after apply --empty and volume remove', async t => {
   const follow = async (text: string): Promise<string> => await type(/: hivemind (.+)/.exec(text)?.[1] ?? text)
   await apply('blog', 'fresh', '--empty', 'fresh')

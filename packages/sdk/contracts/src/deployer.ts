@@ -221,6 +221,8 @@ export const restoreRequest = z.strictObject({
   as: applicationName.optional(),
   /** Whether `as` names an existing copy of this application, of which only the volumes are replaced. */
   replace: z.boolean().optional(),
+  /** The `discards` of the plan that the user has seen. No other kept disk is deleted then. */
+  discards: z.array(z.string().max(128)).max(1_024).optional(),
   /** Whether that copy is deleted with its volumes, when it is removed or soon after its rollout. */
   temporary: z.boolean().default(false)
 })
@@ -244,6 +246,8 @@ export interface RestorePlan extends Plan {
     }>
     /** Set if no serving release mounts these volumes, so that the restore ends with their switch. */
     readonly isUnmounted?: true
+    /** For a refresh: the IDs of the kept disks that it deletes when it has succeeded. */
+    readonly discards?: readonly string[]
     /** For a copy: the volumes that the backup lacks, although they have a schedule or an earlier backup. */
     readonly lacking?: readonly string[]
     /** The services that stay down, because another of the volumes is lost. */

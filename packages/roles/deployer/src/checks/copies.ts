@@ -7,6 +7,7 @@ import {
   accessIn, admitsStrangers, type Consequence, GUEST_KINDS, matchText, ROUTE, type RouteEntry, routeEntryOf,
   volumeResourceName
 } from '@hivemind/contracts'
+import { formatMoment } from '@hivemind/system'
 import { listed, someOf } from '../lists.ts'
 import { withoutRoutes, withRoutesIn } from '../releases/consequences/access.ts'
 import { ownMountsOf } from '../releases/protection.ts'
@@ -22,7 +23,7 @@ import { isRestricted } from '../state/rights.ts'
 import { listOf } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
 import { type Change, type ChangeWith, isOnlyShadow } from './change.ts'
-import { announce, note, refuse, warn } from './check.ts'
+import { announce, announceLoss, note, refuse, warn } from './check.ts'
 
 export function isolation ({ app, origin }: Change): Consequence[] {
   return origin === 'copy' ? note(`${app} has no routes, no backups and no way out until a file is applied to it`) : []
@@ -110,19 +111,24 @@ function routesTo (app: string, services: readonly NamedSpec[], { resources }: V
     .map(({ definition }) => routeEntryOf(definition))
 }
 
-/**
- * The disks that a restore replaces never expire, so a nightly refresh would fill its node. Nodes do not report the
- * size of a kept disk, so that of the present volume stands in for it.
- */
+export function disposableDisks ({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
+  const disks = selection.volumes.flatMap(({ shown, discards = [] }) => discards.map(({ id, sizeMiB, writtenAt }) =>
+    `${shown.name} of ${formatMoment(writtenAt)} (${id}, ${sizeText(sizeMiB)})`))
+  return announceLoss(listed('the disks that earlier refreshes have kept, once this one has succeeded', disks))
+}
+
+/** Older nodes do not report the size of a kept disk, so that of the present volume stands in for it. */
 export function keptParts ({ app, restore, snapshot, now }: ChangeWith<'restore'>): Consequence[] {
+  const discards = new Set(restore.selection.volumes.flatMap(({ draft }) => draft.discards ?? []))
   const volumes = restore.volumes.sourcesOf(restore.replaced, now).map(({ name, kept }) => {
     const row = snapshot.find(GUEST_KINDS.guest, volumeResourceName(name))
-    return { name, ids: kept.map(({ id }) => id), mib: row === undefined ? 0 : fileMiBOf(row, snapshot) }
+    const ids = kept.map(({ id }) => id).filter(id => !discards.has(id))
+    return { name, ids, mib: row === undefined ? 0 : fileMiBOf(row, snapshot) }
   })
   const sizes = volumes.filter(({ mib }) => mib > 0).map(({ name, mib }) => `${name} (${sizeText(mib)})`)
   return [
     ...note(`${app} keeps its release and its variables, and its migrations do not run again`),
-    ...note(listed('the present data stays for --undo, and takes its space until you run hivemind volume discard', sizes)),
+    ...note(listed('the present data stays for --undo, and takes its space until the next refresh', sizes)),
     ...warn('warning', volumes.flatMap(({ name, ids, mib }) => keptDiskLines(name, ids, mib)))
   ]
 }
@@ -131,5 +137,5 @@ function keptDiskLines (volume: string, ids: readonly string[], eachMiB: number)
   const count = `${ids.length} kept ${ids.length === 1 ? 'disk' : 'disks'}`
   const size = eachMiB > 0 ? `, with about ${sizeText(ids.length * eachMiB)}` : ''
   const advice = 'To delete that earlier data, run hivemind volume discard ID for each of these'
-  return listed(`${volume} has ${count} already${size}. ${advice}`, ids)
+  return listed(`${volume} has ${count} that this refresh leaves alone${size}. ${advice}`, ids)
 }

@@ -81,6 +81,7 @@ export const CHECKS: readonly Check[] = [
   { run: ofNewRelease(dataLoss.routesWithoutData), shownTo: 'anybody' },
   { run: ofNewRelease(copies.routesToOldData), shownTo: 'anybody' },
   { run: ofRefresh(copies.liveCopy), shownTo: 'anybody' },
+  { run: ofRefresh(copies.disposableDisks), shownTo: 'anybody' },
   { run: ofRestore(restores.intactVolumes), shownTo: 'anybody' },
   { run: ofRestore(restores.incompleteSet), shownTo: 'anybody' },
   { run: ofRestore(restores.healthyVolumes), shownTo: 'anybody' },

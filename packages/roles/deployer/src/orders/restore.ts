@@ -135,7 +135,8 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
   // A restore writes only volumes, so the version of the application stays.
   const { serving = 0, version = 0 } = application?.app ?? {}
   const isUnmounted = serving === 0 || usersOf(replaced, services).length === 0
-  const more = { stranded: usersOf(lost, services), ...isUnmounted && { isUnmounted } }
+  const discards = order.request.replace && selection.volumes.flatMap(({ draft }) => draft.discards ?? [])
+  const more = { stranded: usersOf(lost, services), ...isUnmounted && { isUnmounted }, ...discards && { discards } }
   return answer({ ...plan, version }, selection, set, more)
 }
 

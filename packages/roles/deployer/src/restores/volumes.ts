@@ -8,6 +8,7 @@ import {
   backupsOf,
   chooseBackup,
   type DataSources,
+  type DisposableDisk,
   GUEST_KINDS,
   GUEST_TOPICS,
   isStranded,
@@ -39,6 +40,7 @@ import { TAGS, volumeName, volumeResource } from '../state/names.ts'
 import { isAdminOnly } from '../state/ownership.ts'
 import { volumesOf } from '../state/preview-volumes.ts'
 import type { Snapshot } from '../state/snapshot.ts'
+import { disposableDisksOf } from './disposal.ts'
 
 export type Request = z.output<typeof restoreRequest>
 type Service = Pick<ServiceVersion, 'name' | 'spec'>
@@ -48,6 +50,8 @@ export interface NewVolume {
   readonly backup?: Backup | undefined
   /** For `--undo`: the present volume, which records the owner of its kept disk. */
   readonly undone?: ResourceRow
+  /** For a refresh: the kept disks that it deletes. */
+  readonly discards?: readonly DisposableDisk[] | undefined
   readonly shown: RestorePlan['restore']['volumes'][number]
 }
 
@@ -184,8 +188,12 @@ export class AppVolumes {
     const isClosed = isAdminOnly({ name: this.#app, snapshot: this.#cluster }) ||
       (backup?.isAdminOnly === true && (copy !== undefined || specs.length === 0))
     const tags = { [TAGS.app]: app, ...isClosed && ADMIN_ONLY_MARK, ...copy === undefined && markOf(this.#rowOf(name)) }
+    const discards = request.replace
+      ? disposableDisksOf(this.#rowOf(name), this.#cluster).filter(({ id }) => request.discards?.includes(id) ?? true)
+      : undefined
+    const draft = { name: volumeResource(app, { name }), tags, definition }
     return {
-      draft: { name: volumeResource(app, { name }), tags, definition }, backup,
+      draft: { ...draft, ...discards && { discards: discards.map(({ id }) => id) } }, backup, discards,
       shown:
         part === undefined ? { name, from: 'nothing' } : { name, from: 'backup', files: part.files, bytes: part.bytes }
     }

@@ -20,7 +20,7 @@ import { type MarksPlan, planMarks } from './resources/marks.ts'
 import {
   type NetworkDefinition, networksCreatedBy, planNetworks, planPools, planVolumes
 } from './resources/provisions.ts'
-import { awaitsData, deleteVolume, planRestores } from './resources/restores.ts'
+import { awaitsData, deleteVolume, planDiscards, planRestores } from './resources/restores.ts'
 import { planRoutes } from './resources/routes.ts'
 import { planVariables } from './resources/variables.ts'
 import { planRuns, type RunsPlan } from './runs/runs-plan.ts'
@@ -80,10 +80,12 @@ export function planApplication (
   const pools = planPools(services, rollout)
   const shadow = planShadow(rollout, [...reserved, ...networksCreatedBy(networks.operations)])
   const restores = planRestores(rollout)
+  const discards = planDiscards(services, dependents, rollout)
   const snapshots = planSnapshots(services, rollout)
   const variables = planVariables(rollout)
   const operations = operationsOf([
-    networks, marks, volumes, workload, dependents, runs, routes, pools, shadow, restores, snapshots, variables, starts
+    networks, marks, volumes, workload, dependents, runs, routes, pools, shadow, restores, snapshots, variables, starts,
+    discards
   ])
   const plan =
     { rollout, services, dependents, shadow, runs, marks, operations, newNetworks: networksCreatedBy(operations) }

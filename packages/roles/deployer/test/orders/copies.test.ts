@@ -4,6 +4,7 @@ import t from 'tap'
 import { role } from '../../src/index.ts'
 import { APP } from '../../src/kinds.ts'
 import { CAPABILITIES } from '../checks/states.ts'
+import { feed } from '../checks/orders.ts'
 import { ADMIN, changesIn, Deployer, imageOf, OPERATOR, type Services } from '../deployer.ts'
 
 const REFRESH = { as: 'staging', replace: true }
@@ -182,7 +183,7 @@ t.test('a refresh tells the size of what it keeps, and how to free what earlier 
   const deployer = await copied()
   const warnings = async () => String((await deployer.order('restore', REFRESH, DRY)).warnings)
   t.notMatch(await warnings(), /volume discard/)
-  t.match((await deployer.order('restore', REFRESH, DRY)).notes.join(), /volume discard: staging_data \(2.0 GiB\)/)
+  t.match((await deployer.order('restore', REFRESH, DRY)).notes.join(), /the next refresh: staging_data \(2.0 GiB\)/)
   const kept = (id: string, app: string) => ({ kept: { id, name: `volume.${app}_data`, deleteAt: 0 } })
   const facts = { v1: kept('V1', 'staging'), v2: kept('V2', 'staging'), v3: kept('V3', 'shop') }
   deployer.role.apply({
@@ -190,6 +191,23 @@ t.test('a refresh tells the size of what it keeps, and how to free what earlier 
     feeds: [{ topic: GUEST_TOPICS.guests, origin: 'a', boot: 1, seq: 1, at: 0, facts }]
   })
   t.match(await warnings(), /staging_data has 2 kept disks .* about 4.0 GiB.*hivemind volume discard ID.*: V1, V2$/)
+})
+
+t.test('a refresh announces the disposable disks of reachable nodes, and orders only those that were shown', async t => {
+  const deployer = await copied()
+  const replaced = { set: 'last', at: 1, ids: ['V1', 'V2', 'V3', 'V4'], disposable: ['V1', 'V2', 'V3'] }
+  deployer.put('vm', 'volume.staging_data', { ...volumeDefinition(), replaced }, { 'hivemind-app': 'staging' })
+  const keeping = (origin: string, ...ids: string[]) => feed(GUEST_TOPICS.guests, origin, Object.fromEntries(ids.map(id =>
+    [id.toLowerCase(), { kept: { id, name: 'volume.staging_data', deleteAt: 0, run: null, writtenAt: 0, sizeMiB: 64 } }])))
+  deployer.role.apply({
+    members: ['a', 'b'].map(id => ({ id, name: id, addresses: [], reachable: id === 'a' })),
+    feeds: [keeping('a', 'V1', 'V2', 'V4'), keeping('b', 'V3')]
+  })
+  const { losses, warnings } = await deployer.order('restore', REFRESH, DRY)
+  t.match(losses?.join(), /succeeded: data of 1970\S+ \(V1, 64.0 MiB\), data of \S+ \(V2, 64.0 MiB\)$/)
+  t.match(warnings?.join(), /leaves alone.*: V4, V3$/)
+  await deployer.order('restore', { ...REFRESH, discards: ['V2', 'V4'] })
+  t.strictSame(Object(newVolumes(deployer)[0]?.definition['replaces']).discards, ['V2'])
 })
 
 t.test('a copy names the tokens that gain its data, and a temporary one lets none gain it', async t => {

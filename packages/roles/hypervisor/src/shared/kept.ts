@@ -29,7 +29,9 @@ export const keptFact = z.object({
   holder: z.string().max(128).optional(),
   /** The addresses of the guest, which `placement` does not assign to other guests. */
   addresses: z.array(z.string().max(15)).max(8),
-  /** For disks that were replaced: when they were last written, in milliseconds since 1970. */
+  /** What the disks take on their node; absent while they are in use, or if they are folders. */
+  sizeMiB: z.int().min(0).optional(),
+  /** When they were last written, in milliseconds since 1970; absent while they are in use, unless replaced. */
   writtenAt: z.int().min(0).max(8e15).optional(),
   /** When the node deletes the disks, in milliseconds since 1970; 0 for never. */
   deleteAt: z.int().min(0).max(8e15)

@@ -87,6 +87,8 @@ export interface ReplacementDraft extends Pick<GuestRow, 'name' | 'tags' | 'defi
   /** Set only to go back to kept disks, which their node knows by this ID. */
   readonly id?: string
   readonly parent?: string
+  /** Set only by the refresh of a copy: the kept disks that go when it has succeeded. */
+  readonly discards?: readonly string[]
 }
 
 /** The time for a new set. It is later than that of all other sets, even if the clocks of the nodes disagree. */
@@ -107,13 +109,13 @@ export function replacementRows (
   drafts: readonly ReplacementDraft[], set: string, now: number, present: readonly GuestRow[]
 ): ReadonlyArray<GuestRow & { readonly keys: string[] }> {
   const at = nextSetTime(now, present)
-  return drafts.map(({ id, name, tags, definition, parent = '' }, index) => {
+  return drafts.map(({ id, name, tags, definition, parent = '', discards }, index) => {
     const entries = Object.entries(definition).filter(([, value]) => value !== undefined)
     const { first = [], later = [] } = Object.groupBy(entries, ([field]) =>
       DEFERRED.includes(field) ? 'later' : 'first'
     )
     const membership: Membership = {
-      set, at, name, fields: Object.fromEntries(later),
+      set, at, name, fields: Object.fromEntries(later), ...discards && { discards: [...discards] },
       ...index === 0 && { head: { count: drafts.length, phase: 'filling' } }
     }
     return {
@@ -136,6 +138,8 @@ export interface RestoreStatus {
   readonly obstacleCode?: ProblemCode
   /** When a restore with `--salvage` is done: what its volumes lack. */
   readonly salvaged?: readonly Salvaged[]
+  /** When a refresh is done: the IDs of the kept disks that it has yet to delete. */
+  readonly discarding?: readonly string[]
 }
 
 /** Damage does not go away, so it is useless to wait for such a restore. */

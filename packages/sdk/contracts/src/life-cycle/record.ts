@@ -27,6 +27,8 @@ const replacesField = z.object({
   name: z.string().max(128),
   /** The fields that it gets only with that name, such as addresses, which two guests cannot share. */
   fields: fields.optional(),
+  /** Only for the refresh of a copy: the kept disks whose deletion it has announced. Release 0.1.5 drops this. */
+  discards: z.array(z.string()).optional(),
   head: z.object({
     count: z.int().min(1),
     /** From `switching` on, the set cannot be cancelled, unless it is tentative. */
@@ -52,6 +54,10 @@ export const replacedField = z.object({
   lostUntil: z.int().min(0).max(8e15).optional(),
   /** By ID: when a predecessor was replaced while its node was away, so that nobody could stop its writers. */
   abandonedAt: z.record(z.string(), z.int().min(0).max(8e15)).optional(),
+  /** The predecessors that the refresh of a copy has replaced. A later refresh may delete their disks. */
+  disposable: z.array(z.string()).optional(),
+  /** Those that this refresh deletes. That is due once its services work. Release 0.1.5 drops both fields. */
+  discards: z.object({ ids: z.array(z.string()), isDue: z.boolean() }).optional(),
   /** What `--undo` needs to find the disks of the last predecessor; absent if that had none. */
   last: z.object({
     id: z.string(), node: z.string(), fields,

@@ -51,8 +51,9 @@ export const appRestore = defineCommand({
   permission: shippedPermission(DEPLOYER, ASK),
   about: 'Restore the volumes of an application from a backup, even if their node is lost.',
   details: 'Its services run until the data is complete, and those with these volumes are restarted then. The data ' +
-    'that this replaces is kept until you discard it. The release stays the same, and jobs do not run again. It ' +
-    'also restores a failed or removed application, and with --volume a volume that its file no longer names.',
+    'that this replaces is kept until you discard it, or after --replace until the next one has succeeded. The ' +
+    'release stays the same, and jobs do not run again. It also restores a failed or removed application, and with ' +
+    '--volume a volume that its file no longer names.',
   examples: [
     'hivemind app restore shop --at "2 hours ago"', 'hivemind app restore shop --as shop-copy',
     'hivemind app restore shop --as staging --replace',
@@ -109,11 +110,12 @@ export const appRestore = defineCommand({
       refusesScripts: true
     })
     // The order names the backup that was shown, since a newer one may have been recorded while the user was reading.
-    const order = { ...request, record: planned.restore.record }
+    const order = { ...request, record: planned.restore.record, discards: planned.restore.discards }
     const plan = await askDeployer<RestorePlan>(context, ASK, order, reasonOf(options.reason))
     const end = cancel
       ? restoreResult('cancelled')
       : detach ? restoreResult('ordered') : await awaitRestore(context, plan, wait)
+    if (end.outcome === 'restored') await awaitDiscards(context, plan)
     return showResult(context, plan, end, sentenceOf(end, plan, isNewCopy))
   }
 })
@@ -165,6 +167,7 @@ const POLL_MS = 250
 const ARRIVAL_MS = 10_000
 /** How long a service may take to get its image and to recover its data. */
 const START_MS = 900_000
+const DISCARD_MS = 60_000
 
 interface RestoreResult {
   /** `ordered`: the command did not wait. `stalled`: the cluster keeps trying. `failed`: a service does not work. */
@@ -261,6 +264,20 @@ async function followRestore (
       throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint }))
     }
     context.progress.step(printable(wait))
+  }
+}
+
+/** The next command may need the space of the disks that a refresh deletes. */
+async function awaitDiscards (context: Context, plan: RestorePlan): Promise<void> {
+  if (!plan.restore.discards?.length) return
+  const hint = 'The data is restored, and the cluster deletes the earlier disks.'
+  for (const endMs = performance.now() + DISCARD_MS; ; await pause(POLL_MS, context.io.stop)) {
+    throwIfInterrupted(context.io.stop, hint)
+    const status = await withRetries(context, hint, async () => await fetchProgress(context, plan))
+    if (status?.restore?.id !== plan.restore.id || status.restore.discarding === undefined) return
+    if (performance.now() > endMs)
+      return context.progress.print('warning: the disks of earlier refreshes are not deleted yet: hivemind volume disks')
+    context.progress.step('deleting the disks of earlier refreshes')
   }
 }
 

@@ -11,12 +11,15 @@ import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { supportsProtectedVolumes } from '../../compat.ts'
 import type { Failure } from '../../kinds.ts'
+import { pendingDiscardsOf } from '../../restores/disposal.ts'
 import { type Application, servicesOf } from '../../state/applications.ts'
 import { volumeResource } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
+import type { DependentsPlan } from '../dependents/dependents-plan.ts'
 import { LIMITS_MS } from '../model/clock.ts'
 import { change, type Operation, type Planned, patch, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
+import type { ServicePlan } from '../services/service-plan.ts'
 
 const diskFact = z.object({
   state: z.string(), install: z.int(), problem: z.string(), problemCode, kept: z.unknown().optional(),
@@ -31,11 +34,30 @@ export function restoreOf (app: string, snapshot: Snapshot): RestoreStatus | und
   const rows = snapshot.ownedBy(app, GUEST_KINDS.guest)
   const status = restoreStatus(rows, row => diskReportOf(row, snapshot))
   if (status?.phase !== 'done') return status
-  const salvaged = rows.filter(row => replacedIn(row)?.set === status.id && isSalvaged(row)).map(row => ({
+  const restored = rows.filter(row => replacedIn(row)?.set === status.id)
+  const discarding = restored.flatMap(row => pendingDiscardsOf(row, snapshot))
+  const salvaged = restored.filter(isSalvaged).map(row => ({
     volume: row.name, node: snapshot.view.members.find(({ id }) => id === row.parent)?.name ?? 'its node',
     unreadable: diskReportOf(row, snapshot)?.unreadable
   }))
-  return salvaged.length === 0 ? status : { ...status, salvaged }
+  return { ...status, ...salvaged.length > 0 && { salvaged }, ...discarding.length > 0 && { discarding } }
+}
+
+/** A refresh has succeeded when the services work with its data. Until then, an older disk may be the last good one. */
+export function planDiscards (
+  services: readonly ServicePlan[], { retests }: DependentsPlan, rollout: RolloutState
+): Planned {
+  const { application, snapshot, name, isTrial, isRemoving } = rollout
+  if (application?.app.copyOf === undefined || isTrial || isRemoving || snapshot.restoresOf(name).length > 0)
+    return { operations: [] }
+  const works = services.every(({ isDone }) => isDone) && [...retests.values()].every(({ state }) => state !== 'testing')
+  const operations = (works ? snapshot.ownedBy(name, GUEST_KINDS.guest) : []).flatMap(row => {
+    const replaced = replacedIn(row)
+    if (replaced?.discards?.isDue !== false) return []
+    const values = { replaced: { ...replaced, discards: { ...replaced.discards, isDue: true } } }
+    return patch(row, values, 'its refresh has succeeded, so the disks of earlier ones go', row.changedIndex)
+  })
+  return { operations }
 }
 
 /** An application counts as a copy from `app restore --as` until somebody applies a file to it. */

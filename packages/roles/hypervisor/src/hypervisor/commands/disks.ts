@@ -1,15 +1,14 @@
 /** The asks that change a guest's disks on this node: `hivemind vm snapshot`, its relatives, and `vm discard`. */
-import { readdirSync, statSync } from 'node:fs'
-import { join } from 'node:path'
 import { isMarked } from '@hivemind/contracts'
 import { type Ask, type AskContext, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { withDefinition } from '../../shared/vm.ts'
 import type { Snapshot } from '../driver.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
+import { bytesOfDisks } from '../guests/kept/disk-use.ts'
 import { MIB } from '../os/files.ts'
 import { checkRoomForCopy } from '../os/storages.ts'
-import type { GuestPlace, SnapshotGuest } from '../own-driver.ts'
+import type { SnapshotGuest } from '../own-driver.ts'
 
 const snapshot = z.string().min(1).max(63)
 
@@ -19,11 +18,6 @@ interface Change {
   readonly begun: string
   readonly done: string
 }
-
-/** What the disks of a guest take, without its snapshots, which are in a directory. */
-const bytesOfDisks = ({ disks }: GuestPlace): number => readdirSync(disks, { withFileTypes: true })
-  .filter(entry => entry.isFile())
-  .reduce((sum, { name }) => sum + (statSync(join(disks, name), { throwIfNoEntry: false })?.blocks ?? 0) * 512, 0)
 
 /** The answer is a stream, because copying large disks takes minutes, and only a stream may be silent for so long. */
 async function * change (

@@ -25,12 +25,10 @@ import { noticeIncidents } from './incidents.ts'
 import { endedJob } from './jobs.ts'
 import { Keeper } from './kept/keeper.ts'
 import { sharedGuest } from './record.ts'
-import { nextRoundMs, type Rest, ROUND_MS, type Rounds } from './rounds.ts'
+import { nextRoundMs, REST_MS, type Rest, ROUND_MS, type Rounds } from './rounds.ts'
 import type { NodeServices } from './services.ts'
 import { completedTransfer, type LocalGuest, lacksDisks, moveFactOf, nextStep, type StepContext } from './step.ts'
 
-/** Even a resting guest takes a step after this time. */
-const REST_MS = 60_000
 /** The interval during a shutdown or move. It is short, because a moved guest pauses until both nodes have noticed. */
 const SOON_MS = 25
 const RETRY_MS = { first: 500, most: 30_000 } as const
@@ -95,6 +93,10 @@ export class GuestWorker {
         })
         if (next === 'gone') return
         if (next === 'rest' && vm !== null) pauseMs = this.#nextLookMs
+        if (next === 'rest' && this.keeper.rest !== null) {
+          this.#rest = this.keeper.rest
+          pauseMs = this.keeper.rest.ms
+        }
         if (next === 'again') pauseMs = 0
         if (next === 'soon') pauseMs = SOON_MS
         this.#failures = 0

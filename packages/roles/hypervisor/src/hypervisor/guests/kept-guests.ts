@@ -30,7 +30,7 @@ export const logAccess = (context: () => Context<unknown, View>, hasCaughtUp: ()
     const row = vms.get(vm.id)
     return row === undefined ? [] : [row, ...tracked.needsOf(vm)]
   },
-  isReplaced: id => [...context().view.vms.values()].some(row => replacedIn(row)?.ids.includes(id)),
+  successorOf: id => [...context().view.vms.values()].find(row => replacedIn(row)?.ids.includes(id)),
   refresh: async () => { await context().refresh() }
 })
 

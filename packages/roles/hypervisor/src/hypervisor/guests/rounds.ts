@@ -6,6 +6,8 @@
  */
 
 export const ROUND_MS = 1_000
+/** Even a resting guest takes a step after this time. */
+export const REST_MS = 60_000
 /** A timer may fire a little early, and must then wait for the round after its own. */
 const EARLY_MS = 25
 

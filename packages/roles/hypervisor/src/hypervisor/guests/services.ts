@@ -26,8 +26,8 @@ export interface LogAccess {
   readonly now: () => Log
   /** The resource of a guest, followed by those of its image and networks. */
   readonly rowsOf: (vm: Vm) => readonly ResourceRow[]
-  /** Whether a restore has put another resource in the place of one that is gone. */
-  readonly isReplaced: (id: string) => boolean
+  /** The resource that a restore has put in the place of one that is gone. */
+  readonly successorOf: (id: string) => ResourceRow | undefined
   /** Resolves when this node has all that was written before. */
   readonly refresh: () => Promise<void>
 }

@@ -135,12 +135,13 @@ class VolumeDriver implements Driver {
   watchStatus (place: DiskPlace, { isProtected }: Process): (() => boolean) | null {
     const file = volumeFile(place)
     const measured = this.#measured.get(file)
-    // The snapshots of a protected volume are swept whenever it was mounted anew.
-    const device = isProtected === true ? deviceOf(file) : undefined
-    if (measured === undefined || device === null || !existsSync(file)) return null
+    // The snapshots of a protected volume are swept whenever it was mounted anew. To find the device of one that had
+    // none, all devices must be read, so that waits for the next measurement.
+    const device = isProtected === true ? deviceOf(file) : null
+    if (measured === undefined || !existsSync(file)) return null
     const [{ size }, hasOtherMounts] = [statSync(file), watchPath(place.directory)]
     return () => performance.now() - measured.atMs >= MEASURE_MS || statSync(file).size !== size || hasOtherMounts() ||
-      parentsOf(file) !== undefined || (device !== undefined && deviceOf(file) !== device)
+      parentsOf(file) !== undefined || (device !== null && deviceOf(file) !== device)
   }
 
   /** Measure how full the volume is. A volume is never started, so this is also where a mounted one is enlarged. */

@@ -18,13 +18,15 @@ const modifiedAt = ({ disks }: Place): number => Math.floor(Math.max(0, ...readd
 
 /** In milliseconds since 1970. */
 export function lastWriteAt (place: Place): number {
-  const note = existsSync(noteOf(place)) ? readFileSync(noteOf(place), 'utf8') : ''
+  const note = hasLastWriteNote(place) ? readFileSync(noteOf(place), 'utf8') : ''
   return /^\d{1,15}$/.test(note) ? Number(note) : modifiedAt(place)
 }
 
+export const hasLastWriteNote = (place: Place): boolean => existsSync(noteOf(place))
+
 /** Call this only for a volume that is not mounted. */
 export function noteLastWrite (place: Place): void {
-  if (existsSync(noteOf(place))) return
+  if (hasLastWriteNote(place)) return
   try {
     replaceFileSync(noteOf(place), String(modifiedAt(place)))
   } catch { /* A full disk must not stop the volume. Without the note, the time can only be too late. */ }

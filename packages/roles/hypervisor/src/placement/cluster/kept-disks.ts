@@ -3,7 +3,7 @@
  * disks that the log does not describe, until they are adopted, are discarded or expire. Pure.
  */
 
-import { disksLine, wasEverPlaced, wasGivenToNode } from '@hivemind/contracts'
+import { disksLine, hasLateWrites, wasEverPlaced, wasGivenToNode } from '@hivemind/contracts'
 import { didYouMean, notFound, type Problem } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
 import { isInUse, type KeptFact, neverExpires } from '../../shared/kept.ts'
@@ -103,8 +103,9 @@ const timeText = (at: number): string => new Date(at).toISOString()
 
 /** The period in which disks were written although others had taken their place; null if they were not. */
 function lateWrites ({ id, writtenAt = 0 }: KeptDisks, view: View): string | null {
-  const from = successorOf(id, view)?.replaced?.abandonedAt?.[id]
-  return from === undefined || writtenAt <= from ? null : `between ${timeText(from)} and ${timeText(writtenAt)}`
+  const { replaced } = successorOf(id, view) ?? {}
+  if (!hasLateWrites(replaced, id, writtenAt)) return null
+  return `between ${timeText(replaced?.abandonedAt?.[id] ?? 0)} and ${timeText(writtenAt)}`
 }
 
 export function whyKept (kept: KeptDisks, view: View): string {

@@ -12,10 +12,9 @@
  */
 
 import {
-  advanceSet, allowExpiry, assignNode, completeDisks, dropMove, endSuspension, expiresWith, hasDisks, isMarked,
-  isMoving, isSuspended, leaveSet, lifeOf, matchesInstallation, moveOf, NO_RESTORE, type Replaced, type Replacement,
-  rulesDuring, saveDisks, suspendGuest, takeOver, unassignNode, vmKeys, volumeStateOf, wasAdopted, wasCompleted,
-  wasEverCompleted, wasEverPlaced
+  advanceSet, allowExpiry, assignNode, completeDisks, dropMove, endSuspension, expiresWith, isMoving, isSuspended,
+  leaveSet, lifeOf, matchesInstallation, moveOf, NO_RESTORE, type Replacement, rulesDuring, suspendGuest, takeOver,
+  unassignNode, vmKeys, volumeStateOf, wasAdopted, wasCompleted, wasEverCompleted, wasEverPlaced
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { declared, hasNode, isGuest, isReplica, readVm, type Vm, withChange } from '../../shared/vm.ts'
@@ -31,13 +30,13 @@ import { lossBeginOf } from '../standbys/promotion.ts'
 import { lossText } from '../standbys/status.ts'
 import type { PlacementView } from '../view.ts'
 import { type RowChange, type Write, Writes } from '../writes.ts'
+import { withPredecessor } from './history.ts'
 import { PromotionStep } from './promotion-step.ts'
 
 type Member = Replacement<ResourceRow>
 
 /** A guest without its own stop timeout is stopped by force after this time, so that it cannot block a switch. */
 const SHUTDOWN_MS = 30_000
-const PREDECESSORS_MAX = 16
 
 /** @param now - in milliseconds since 1970 */
 export function stepReplacements (view: PlacementView, now: number, scorer?: Scorer): readonly Write[] {
@@ -191,7 +190,7 @@ class ReplacementStep {
     if (old !== undefined) {
       const isSameData = promotion === 'switchover'
       if (wasEverPlaced(old) && !replaced.ids.includes(old.id)) {
-        const next = withPredecessor(replaced, old, row.id, isReachable(old.parent, this.#view) ? null : this.#now)
+        const next = withPredecessor(replaced, old, { row, membership }, this.#view, this.#now)
         // A switchover leaves nothing to undo, so `--undo` still concerns the restore before it.
         const noted = isSameData ? { ...old.replaced ?? NO_RESTORE, ids: next.ids } : next
         const lostAfter = promotion === 'failover' ? this.#lostAfter(row, old) : undefined
@@ -271,28 +270,6 @@ class ReplacementStep {
     const problem = text.slice(0, 500)
     if (!isSameRefusal(problem, String(row.definition['problem'] ?? '')))
       this.writes.change(row, { problem }, problem || 'its restore goes on')
-  }
-}
-
-/**
- * Add the old resource to the history of its replacement.
- *
- * @param own - the id of the replacement, which after an undo is among the predecessors of the old resource
- */
-function withPredecessor (replaced: Replaced, old: Vm, own: string, abandonedAt: number | null): Replaced {
-  const ids = [old.id, ...replaced.ids, ...old.replaced?.ids ?? []].filter(id => id !== own).slice(0, PREDECESSORS_MAX)
-  const { driver, image, disks, storage, imported, restored, hostNames } = declared(old)
-  const fields = {
-    driver, image, disks, storage, ...saveDisks(old), ...imported && { imported }, ...restored && { restored },
-    ...hostNames && { hostNames }
-  }
-  const times = Object.entries({
-    ...old.replaced?.abandonedAt, ...replaced.abandonedAt, ...abandonedAt !== null && { [old.id]: abandonedAt }
-  }).filter(([id]) => ids.includes(id))
-  const last = { id: old.id, node: old.parent, fields, isAdminOnly: isMarked(old) }
-  return {
-    ...hasDisks(old) && { last }, ...replaced, ids,
-    ...times.length > 0 && { abandonedAt: Object.fromEntries(times) }
   }
 }
 

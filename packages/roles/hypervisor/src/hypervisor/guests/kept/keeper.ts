@@ -2,26 +2,29 @@
  * Protects the disks of one guest from a log that does not describe them, as after a restore of the cluster.
  *
  * The worker asks the keeper before each step. If `verdict.ts` allows it, the log's orders pass. Otherwise the disks
- * are *kept*: they and the guest's process stay as they are, until an operator adopts or discards them, or until they
- * expire after `vm undefine`.
+ * are *kept*: they and the guest's process stay as they are, until an operator adopts or discards them, until they
+ * expire after `vm undefine`, or until the refresh of a copy deletes them.
  */
 
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { expiresWith, lifeOf } from '@hivemind/contracts'
+import { expiresWith, isDueForDeletion, lifeOf } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { predatesDiskClaims } from '../../../compat.ts'
 import type { GuestFact } from '../../../shared/facts.ts'
 import { isInUse, type KeptFact, neverExpires, type SavedGuest, type SavedRow } from '../../../shared/kept.ts'
 import { isVolume, restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
 import { earliestNow, latestNow } from '../../clock.ts'
+import { watchPath } from '../../os/polled-files.ts'
 import type { GuestPlace } from '../../own-driver.ts'
 import { neededNames } from '../../view.ts'
-import { lastWriteAt, noteLastWrite } from '../../volumes/last-write.ts'
+import { hasLastWriteNote, lastWriteAt, noteLastWrite } from '../../volumes/last-write.ts'
 import type { GuestActions } from '../guest-actions.ts'
 import { type GuestReport, guestFactOf } from '../guest-report.ts'
 import { claimDisks, forgetInstallation, readInstallation, writeInstallation } from '../record.ts'
+import { nextRoundMs, REST_MS, type Rest, ROUND_MS } from '../rounds.ts'
 import type { Log, NodeServices } from '../services.ts'
+import { DiskUse, sizeOfDisks, type Use } from './disk-use.ts'
 import { type Provenance, ProvenanceFile } from './provenance.ts'
 import { bind, bindingName, type Disks, judgeDisks, logName } from './verdict.ts'
 
@@ -48,6 +51,7 @@ export class Keeper {
   readonly #node: NodeServices
   readonly #actions: GuestActions
   readonly #report: GuestReport
+  readonly #use = new DiskUse()
   #file: ProvenanceFile | null = null
   /** The resources that were saved last. */
   #rows: readonly ResourceRow[] = []
@@ -57,6 +61,8 @@ export class Keeper {
   saved: SavedGuest | null = null
   /** Fields that the worker adds to the guest's fact. */
   marks: Pick<GuestFact, 'lineage' | 'mayExpire'> = {}
+  /** Set by a round that has found kept disks which nothing uses: how long the next one can wait. */
+  rest: (Pick<Rest, 'storage' | 'hasChanged'> & { readonly ms: number }) | null = null
 
   constructor (id: string, node: NodeServices, actions: GuestActions, report: GuestReport) {
     this.#id = id
@@ -75,6 +81,8 @@ export class Keeper {
   async guard (vm: Vm | null): Promise<'use' | 'again' | 'soon' | 'rest' | 'gone'> {
     const discard = this.#discard
     this.#discard = null
+    this.rest = null
+    if (vm !== null) this.#use.forget()
     try {
       const next = vm === null ? await this.#withoutVm(discard !== null) : await this.#withVm(vm, discard !== null)
       if (next === 'gone') discard?.resolve()
@@ -192,28 +200,33 @@ export class Keeper {
     }
     const why = known?.removal ? this.#whyRemoved() : await this.#stopIfReplaced(found)
     const kept = await this.#publishKept(found, why, null)
-    if (neverExpires(kept) || earliestNow() < kept.deleteAt || isInUse(kept)) return 'rest'
+    const hasExpired = !neverExpires(kept) && earliestNow() >= kept.deleteAt
+    const isDue = (): boolean => hasExpired || isDueForDeletion(this.#node.clusterLog.successorOf(this.#id), kept)
+    if (isInUse(kept) || !isDue()) return 'rest'
     // A deletion cannot be undone, so read the latest log first: the guest may just have been adopted.
     await this.#node.clusterLog.refresh()
-    return this.#node.find(this.#id) === null ? await this.#delete(found) : 'again'
+    return this.#node.find(this.#id) === null && isDue() ? await this.#delete(found) : 'again'
   }
 
   #noteLastWrite ({ place, disks }: LocatedDisks): void {
-    if (disks.install === 0 || !isVolume(place.vm)) return
+    if (disks.install === 0 || !isVolume(place.vm) || hasLastWriteNote(place)) return
     if (this.#node.driver(disks.driver).isInUse?.(place) === false) noteLastWrite(place)
   }
 
   /** A volume also expires after a promotion that has lost nothing. */
   #whyRemoved (): string {
-    return this.#node.clusterLog.isReplaced(this.#id) ? 'its standby has taken its place' : 'it was undefined'
+    return this.#node.clusterLog.successorOf(this.#id) ? 'its standby has taken its place' : 'it was undefined'
   }
 
   /** A guest that was restored while this node was away must not run beside its successor. @returns why it is gone */
-  async #stopIfReplaced ({ place, disks }: LocatedDisks): Promise<string> {
-    if (!this.#node.clusterLog.isReplaced(this.#id)) return NOT_IN_LOG
-    const driver = this.#node.driver(disks.driver)
-    if ((await driver.status(place)).process === 'running') await driver.stop(place)
+  async #stopIfReplaced (found: LocatedDisks): Promise<string> {
+    if (this.#node.clusterLog.successorOf(this.#id) === undefined) return NOT_IN_LOG
+    if ((await this.#useOf(found)).run !== null) await this.#node.driver(found.disks.driver).stop(found.place)
     return 'a promotion or a restore has replaced them'
+  }
+
+  async #useOf ({ place, disks }: LocatedDisks): Promise<Use> {
+    return await this.#use.check(place, this.#node.driver(disks.driver), this.#actions.file.present !== null)
   }
 
   /** Neither a replica nor the copy of a volume is ever kept: the data is in the volumes. */
@@ -273,13 +286,12 @@ export class Keeper {
     return { place, disks, holder: marked.node, file: this.#file, known }
   }
 
-  async #publishKept ({ place, disks, holder, known }: LocatedDisks, why: string, vm: Vm | null): Promise<KeptFact> {
+  async #publishKept (found: LocatedDisks, why: string, vm: Vm | null): Promise<KeptFact> {
+    const { place, disks, holder, known } = found
     const { keepMs } = this.#node
     const { install, origin, isShared } = disks
     const record = this.#actions.file.present
-    const driver = this.#node.driver(disks.driver)
-    const status = record === null ? null : await driver.status(place)
-    const run = status?.process === 'running' ? status.run : null
+    const { run, isMounted } = await this.#useOf(found)
     const id = this.#id
     const name = vm?.name ?? known?.saved.row.name ?? place.vm.name
     const removal = vm === null ? known?.removal : undefined
@@ -288,9 +300,14 @@ export class Keeper {
     const saved = known?.saved ?? { row: { id, kind: VM_KIND, name, definition, tags: {} }, needs: [] }
     const addresses = restoreVm(id, name, saved.row.definition).networks.map(({ address }) => address)
     const isHolder = disks.isHolder || (disks.mayBeHolder === true && run !== null)
-    const users = { ...driver.isInUse?.(place) === true && { isMounted: true }, ...!isHolder && { holder } }
-    const writes = this.#node.clusterLog.isReplaced(id) && { writtenAt: lastWriteAt(place) }
-    const kept = { id, name, why, install, origin, run, isShared, addresses, deleteAt, ...users, ...writes }
+    const users = { ...isMounted && { isMounted }, ...!isHolder && { holder } }
+    // These figures would change all the time for disks in use, and each change goes to all nodes.
+    const isIdle = run === null && !isMounted && isHolder
+    const sizeMiB = isIdle ? sizeOfDisks(place) : undefined
+    const writes = (isIdle || this.#node.clusterLog.successorOf(id) !== undefined) && { writtenAt: lastWriteAt(place) }
+    const figures = { ...sizeMiB !== undefined && { sizeMiB }, ...writes }
+    const kept = { id, name, why, install, origin, run, isShared, addresses, deleteAt, ...users, ...figures }
+    if (isIdle && !isShared) this.#planRest(found, kept)
     const stamp = known?.binding.stamp || undefined
     this.saved = { ...saved, row: { ...saved.row, definition: { ...saved.row.definition, stamp } } }
     this.#report.name = name
@@ -298,6 +315,13 @@ export class Keeper {
     this.#report.publishMove(null)
     this.#report.publish({ ...guestFactOf(kept, vm, record?.definition ?? {}, this.#node), ...this.marks })
     return kept
+  }
+
+  /** On a shared storage, another node can take the disks without a change that this one would see. */
+  #planRest ({ place, disks: { storage } }: LocatedDisks, kept: KeptFact): void {
+    const leftMs = neverExpires(kept) ? Infinity : kept.deleteAt - earliestNow()
+    const ms = Math.max(ROUND_MS, Math.min(REST_MS + nextRoundMs(), leftMs))
+    this.rest = { storage, hasChanged: watchPath(place.disks), ms }
   }
 
   /** Forget a guest whose disks here are incomplete, or belong to another node. */

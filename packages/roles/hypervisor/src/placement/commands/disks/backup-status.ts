@@ -11,7 +11,7 @@ export interface BackupStatus {
   readonly checked: string
 }
 
-function ageText (at: number, now: number): string {
+export function ageText (at: number, now: number): string {
   const minutes = Math.round((now - at) / 60_000)
   if (minutes < -1) return 'misdated'
   if (minutes < 120) return `${Math.max(0, minutes)} min ago`

@@ -10,18 +10,25 @@ import { allKept, expectNoWriter, findKept, type KeptDisks, whyKept } from '../.
 import { guestName, guestNames } from '../../cluster/lookup.ts'
 import { type Adopted, adopt, expectNoRollback } from '../../kept/adoption.ts'
 import { type Adoption, planAdoptions } from '../../kept/adoption-plan.ts'
+import { sizeText } from '../../scheduler/scoring.ts'
 import type { PlacementAskContext } from '../../view.ts'
 import { type Asks, type Commands, WRITE_GUESTS } from '../asks.ts'
+import { ageText } from './backup-status.ts'
 
 const POLL_MS = 50
 const WAIT_MS = 10_000
+const COLUMNS = ['name', 'node', 'state', 'size', 'written', 'why', 'expiresAt', 'id']
 
 const node = z.string().min(1).max(128).optional().describe('The node that keeps them, if several do.')
 
 function describeKeptDisks (kept: KeptDisks, view: PlacementAskContext['view']) {
-  const [{ id, name, host, run, deleteAt }, why] = [kept, whyKept(kept, view)]
+  const [{ id, name, host, run, deleteAt, sizeMiB = null, writtenAt }, why] = [kept, whyKept(kept, view)]
   const state = !host.reachable ? 'unknown' : run !== null ? 'running' : isInUse(kept) ? 'mounted' : 'stopped'
-  return { name, id, node: host.name, state, why, expiresAt: deleteAt === 0 ? null : new Date(deleteAt).toISOString() }
+  const timeOf = (at = 0): string | null => at === 0 ? null : new Date(at).toISOString()
+  return {
+    name, id, node: host.name, state, why, expiresAt: timeOf(deleteAt), sizeMiB, writtenAt: timeOf(writtenAt),
+    size: sizeMiB === null ? '' : sizeText(sizeMiB), written: writtenAt ? ageText(writtenAt, Date.now()) : ''
+  }
 }
 
 /** Wait until the nodes have seen the adoption, so that the user's next command does not find the disks still kept. */
@@ -129,7 +136,7 @@ export const keptAsks: Asks = {
 export const keptCommands: Commands = {
   'vm disks': {
     about: 'List the retained disks of guests that are undefined, or newer than the log.',
-    columns: ['name', 'node', 'state', 'why', 'expiresAt', 'id'], examples: ['hivemind vm disks']
+    columns: COLUMNS, examples: ['hivemind vm disks']
   },
   'vm adopt': {
     about: 'Define guests again from their kept disks, with their images and networks.',
@@ -148,7 +155,7 @@ export const keptCommands: Commands = {
   },
   'volume disks': {
     about: 'List the retained disks of removed or replaced volumes.',
-    columns: ['name', 'node', 'state', 'why', 'expiresAt', 'id'], examples: ['hivemind volume disks']
+    columns: COLUMNS, examples: ['hivemind volume disks']
   },
   'volume adopt': {
     about: 'Define volumes again from their kept disks.',
