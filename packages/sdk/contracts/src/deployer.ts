@@ -246,6 +246,8 @@ export interface RestorePlan extends Plan {
     }>
     /** Set if no serving release mounts these volumes, so that the restore ends with their switch. */
     readonly isUnmounted?: true
+    /** Set if `--undo` will find no disks to return to, because they are lost or have never existed. */
+    readonly isFinal?: true
     /** For a refresh: the IDs of the kept disks that it deletes when it has succeeded. */
     readonly discards?: readonly string[]
     /** For a copy: the volumes that the backup lacks, although they have a schedule or an earlier backup. */

@@ -142,6 +142,7 @@ export const CHECKS: readonly Check[] = [
   { run: ofRelease(notes.aboutTerms), shownTo: 'anybody', except: ['copy'] },
   { run: ofRelease(notes.aboutSchedules), shownTo: 'anybody', except: ['copy'] },
   { run: ofRelease(notes.aboutServices), shownTo: 'anybody', except: ['copy'] },
+  { run: ofNewRelease(notes.aboutNewVolumes), shownTo: 'anybody', except: ['copy'] },
   { run: ofRelease(copies.isolation), shownTo: 'anybody' },
   { run: notes.aboutFewerReplicas, shownTo: 'anybody' }, // If a number of replicas falls.
   { run: onlyFor(['remove'], notes.aboutLeftovers), shownTo: 'anybody' },

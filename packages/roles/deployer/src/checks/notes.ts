@@ -1,11 +1,16 @@
 /** The checks that find nothing wrong, but tell what the reader of a plan may not expect. Pure. */
 
-import type { Consequence } from '@hivemind/contracts'
-import { snapshotNotes } from '../compat.ts'
+import { type Consequence, GUEST_KINDS } from '@hivemind/contracts'
+import { isLegacySpec, snapshotNotes } from '../compat.ts'
 import { listed, someOf } from '../lists.ts'
 import { imageVolumeNotes, notesOf, scaleNotes, shadowNotes } from '../releases/notes.ts'
-import { backupNotes, standbyNotes } from '../releases/protection.ts'
+import { backupNotes, ownMountsOf, standbyNotes } from '../releases/protection.ts'
+import { sizeText } from '../releases/space/fit.ts'
+import { firstVolumeMiB } from '../rollout/model/first-sizes.ts'
+import { needsRestore } from '../rollout/resources/restores.ts'
+import { protectionOf } from '../state/applications.ts'
 import { presentServices } from '../state/history.ts'
+import { volumeResource } from '../state/names.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import { namesIn, setsOf } from '../state/variable-sets.ts'
@@ -53,6 +58,18 @@ export function aboutServices (change: ChangeWith<'release'>): Consequence[] {
     ...notesOf(draft, application, snapshot, canaryPercent !== undefined, origin),
     ...variables.notes
   ])
+}
+
+/** A program such as NATS takes its limit from the free space at its start, and never sees that its volume has grown. */
+export function aboutNewVolumes ({ app, release: { draft }, snapshot }: ChangeWith<'release'>): Consequence[] {
+  const mounts = ownMountsOf(draft.services.filter(({ spec }) => !isLegacySpec(spec)))
+  const sizes = [...Map.groupBy(mounts, ({ name }) => name)].flatMap(([name, uses]) => {
+    const exists = snapshot.find(GUEST_KINDS.guest, volumeResource(app, { name })) !== undefined
+    if (exists || needsRestore(name, app, snapshot) || uses.some(({ sizeMiB }) => sizeMiB !== undefined)) return []
+    return `${name} (${sizeText(firstVolumeMiB({ grows: true, ...protectionOf(name, draft.schedules) }, snapshot))})`
+  })
+  return note(listed('these new volumes begin at this size and grow; if a program sets its limit by the free space at ' +
+    'its start, give its volume an x-hivemind.size', sizes))
 }
 
 export function aboutFewerReplicas ({ before, after }: Change): Consequence[] {

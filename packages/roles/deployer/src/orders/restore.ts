@@ -136,7 +136,13 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
   const { serving = 0, version = 0 } = application?.app ?? {}
   const isUnmounted = serving === 0 || usersOf(replaced, services).length === 0
   const discards = order.request.replace && selection.volumes.flatMap(({ draft }) => draft.discards ?? [])
-  const more = { stranded: usersOf(lost, services), ...isUnmounted && { isUnmounted }, ...discards && { discards } }
+  const disks = proposed.volumes.sourcesOf(replaced, now).map(({ disk }) => disk.state)
+    .filter(state => state !== 'blank' && state !== 'removed')
+  const isFinal = disks.length === 0 || disks.some(state => state !== 'intact')
+  const more = {
+    stranded: usersOf(lost, services), ...isUnmounted && { isUnmounted }, ...discards && { discards },
+    ...isFinal && { isFinal }
+  }
   return answer({ ...plan, version }, selection, set, more)
 }
 

@@ -35,7 +35,8 @@ const keptScaleNotes = (services: readonly DraftedService[], origin: Release['or
 function stopNotes (services: readonly DraftedService[], serving: readonly ServiceVersion[]): string[] {
   const pauses = ({ spec }: NamedSpec): boolean => spec.routes.length > 0 && stopsForVolumes(spec, spec)
   const known = new Set(serving.filter(pauses).map(({ name }) => name))
-  const text = 'these pause for each update; a volume that two versions can share may say "concurrent: true"'
+  const text = 'these pause for each update; a volume with files such as uploads may say "concurrent: true", but ' +
+    'never one with a database, even SQLite'
   return listed(text, services.filter(one => pauses(one) && !known.has(one.name)).map(({ name }) => name))
 }
 

@@ -3,7 +3,7 @@ import { HivemindError } from '@hivemind/base'
 import { serviceSpec, UNKNOWN_IMAGE } from '@hivemind/contracts'
 import t from 'tap'
 import { errorOfService, grantHint } from '../../src/client/images/cluster-images.ts'
-import { ProjectImages } from '../../src/client/images/project-images.ts'
+import { ProjectImages, unservedImages } from '../../src/client/images/project-images.ts'
 
 t.test('the grant is named only to a token that lacks it, for a name that an import can have', async t => {
   for (const name of ['box', 'box@sha256:00']) t.match(grantHint(name, { grants: [] }), /^If box is .*--grant images/)
@@ -32,4 +32,13 @@ t.test('the note about an unused platform names the processor that is used, if t
   const start = 'the "platform" of web is not used: its image is for'
   t.strictSame(notes(['web', 'amd64']), [`${start} amd64, the processor of its nodes`])
   t.strictSame(notes(), [`${start} the processor of its nodes`])
+})
+
+t.test('an image may be lost only if a service waits for it, and none runs with it', async t => {
+  const service = (image: string, ready: number, wanted: number, state = 'starting') =>
+    ({ image, ready, wanted, state }) as Parameters<typeof unservedImages>[0][number]
+  t.strictSame(unservedImages([
+    service('down', 0, 1), service('down', 1, 1, 'finished'), service('stopped', 0, 0),
+    service('shared', 0, 1), service('shared', 1, 2)
+  ]), ['down'])
 })

@@ -1,10 +1,10 @@
 /** Goal: `--replace` overwrites only a copy of its source, tells who gets at the data, and gives nobody more rights. */
-import { BACKUP_RECORD, GUEST_TOPICS, ROUTE, volumeDefinition } from '@hivemind/contracts'
+import { BACKUP_RECORD, GUEST_TOPICS, type RestorePlan, ROUTE, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { role } from '../../src/index.ts'
 import { APP } from '../../src/kinds.ts'
 import { CAPABILITIES } from '../checks/states.ts'
-import { feed } from '../checks/orders.ts'
+import { feed, placeGuests } from '../checks/orders.ts'
 import { ADMIN, changesIn, Deployer, imageOf, OPERATOR, type Services } from '../deployer.ts'
 
 const REFRESH = { as: 'staging', replace: true }
@@ -235,4 +235,20 @@ t.test('the audit record of a restore names the copy', async t => {
   const subjectOf = (input: object) =>
     typeof audit === 'function' && audit(input as never, { view: undefined as never })
   t.strictSame([{ name: 'shop' }, { name: 'shop', as: 'staging' }].map(subjectOf), ['shop', 'shop as staging'])
+})
+
+t.test('a restore offers no undo for a disk that is lost or has never existed', async t => {
+  const deployer = await copied()
+  const isFinal = async () => (await deployer.order('restore', {}, DRY) as RestorePlan).restore.isFinal
+  t.equal(await isFinal(), true)
+  placeGuests(deployer)
+  t.equal(await isFinal(), undefined)
+  deployer.role.apply({ members: [] })
+  t.equal(await isFinal(), true)
+})
+
+t.test('a plan tells the first size of a volume that is new, and has none in its file', async t => {
+  const volumes = [{ name: 'data', path: '/data' }, { name: 'new', path: '/a' }, { name: 'set', path: '/b', sizeMiB: 64 }]
+  const { notes } = await (await copied(file({ runtime: {} }))).plan(file({ runtime: {}, volumes }))
+  t.match(notes.join('\n'), /^these new volumes begin .* x-hivemind.size: new \(2.0 GiB\)$/m)
 })

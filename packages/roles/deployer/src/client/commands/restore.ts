@@ -32,7 +32,7 @@ const followCommand = ({ app, restore }: Pick<RestorePlan, 'app' | 'restore'>): 
 
 function sentenceOf ({ outcome, reason }: RestoreResult, { app, restore }: RestorePlan, isCopy: boolean): string {
   const down = restore.stranded.length === 0 ? '' : `, except for ${restore.stranded.join(', ')}`
-  const back = isCopy ? '' : `; to go back: hivemind app restore ${app} --undo`
+  const back = isCopy || restore.isFinal ? '' : `; to go back: hivemind app restore ${app} --undo`
   const restored = restore.isUnmounted
     ? `the volumes of ${app} are restored, but no release serves them. With a file that names them, run: hivemind apply`
     : `${app} is restored${down}${back}`

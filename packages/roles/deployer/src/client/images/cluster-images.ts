@@ -60,6 +60,13 @@ export async function findUploaded (
   return names.map(name => images.get(name)).find(image => image?.source === source && (image.nodes?.length ?? 0) > 0)
 }
 
+/** Those of the named images that no node has, as after the loss of the only one. */
+export async function findLost (context: Context, names: readonly string[]): Promise<readonly string[]> {
+  if (names.length === 0) return []
+  const images = await withRetries(context, NOT_ORDERED, async () => await listOwnImages(context))
+  return names.filter(name => images.get(name)?.nodes?.length === 0)
+}
+
 export async function pullImage (
   context: Context, app: string, reference: string, architecture: string | undefined
 ): Promise<NamedImage> {

@@ -17,7 +17,7 @@ import { type Architectures, fetchArchitectures } from './architectures.ts'
 import { buildImage, saveImage } from './builder.ts'
 import { type Builder, chooseBuilder } from './builder-choice.ts'
 import {
-  errorOfService, findImported, findUploaded, listImages, type NamedImage, type PresentImages, pullImage,
+  errorOfService, findImported, findLost, findUploaded, listImages, type NamedImage, type PresentImages, pullImage,
   uploadArchive, uploadLayout
 } from './cluster-images.ts'
 import { listFiles, type PackedFiles, writeLayout } from './packed-files.ts'
@@ -175,6 +175,16 @@ async function inWorkDirectory<Result> (beside: string, use: (work: string) => P
   try { return await use(work) } finally { rmSync(work, { recursive: true, force: true }) }
 }
 
+/** A node that has just started reports no images yet. So an image counts as lost only if its services are down too. */
+export function unservedImages (
+  services: ReadonlyArray<Pick<AppStatus['services'][number], 'image' | 'ready' | 'wanted' | 'state'>>
+): string[] {
+  const lasting = services.filter(({ state }) => state !== 'finished')
+  return [...Map.groupBy(lasting, ({ image }) => image)]
+    .filter(([, users]) => users.every(({ ready }) => ready === 0) && users.some(({ wanted }) => wanted > 0))
+    .map(([image]) => image)
+}
+
 /** @param pull - whether tags are looked up again */
 export async function findImages (context: Context, project: Project, pull: boolean): Promise<ProjectImages> {
   const [fitted, present, status] = await withRetries(context, NOT_ORDERED, async () =>
@@ -185,5 +195,6 @@ export async function findImages (context: Context, project: Project, pull: bool
     await withRetries(context, NOT_ORDERED, async () => await fetchArchitectures(context, fitted, present))
   // The image of a first release that has failed may have been repaired under its tag.
   const running = status === null || status.state === 'failed' ? [] : status.services
-  return new ProjectImages(fitted, present, running, architectures)
+  const lost = await findLost(context, unservedImages(running))
+  return new ProjectImages(fitted, present, running.filter(({ image }) => !lost.includes(image)), architectures)
 }
