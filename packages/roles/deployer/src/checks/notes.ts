@@ -60,7 +60,7 @@ export function aboutServices (change: ChangeWith<'release'>): Consequence[] {
   ])
 }
 
-/** A program such as NATS takes its limit from the free space at its start, and never sees that its volume has grown. */
+/** A program such as NATS takes its limit from the free space at its start, and never sees its volume grow. */
 export function aboutNewVolumes ({ app, release: { draft }, snapshot }: ChangeWith<'release'>): Consequence[] {
   const mounts = ownMountsOf(draft.services.filter(({ spec }) => !isLegacySpec(spec)))
   const sizes = [...Map.groupBy(mounts, ({ name }) => name)].flatMap(([name, uses]) => {
@@ -68,8 +68,8 @@ export function aboutNewVolumes ({ app, release: { draft }, snapshot }: ChangeWi
     if (exists || needsRestore(name, app, snapshot) || uses.some(({ sizeMiB }) => sizeMiB !== undefined)) return []
     return `${name} (${sizeText(firstVolumeMiB({ grows: true, ...protectionOf(name, draft.schedules) }, snapshot))})`
   })
-  return note(listed('these new volumes begin at this size and grow; if a program sets its limit by the free space at ' +
-    'its start, give its volume an x-hivemind.size', sizes))
+  return note(listed('these new volumes begin at this size and grow; if a program sets its limit by the free ' +
+    'space at its start, give its volume an x-hivemind.size', sizes))
 }
 
 export function aboutFewerReplicas ({ before, after }: Change): Consequence[] {

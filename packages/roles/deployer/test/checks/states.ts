@@ -11,8 +11,8 @@ export const CAPABILITIES =
   [RUNTIME_OPTIONS, PROTECTED_VOLUMES, JOBS, STORED_VARIABLES, ROUTE_ACCESS, RELEASE_SNAPSHOT_SUPPORT.orders]
 export const OWN = { 'hivemind-app': 'shop' }
 const MEMBER = { id: 'a', name: 'a', addresses: [], reachable: true }
-const KEPT_DISK =
-  { v1: { state: 'stopped', install: 0, problem: '', kept: { id: 'V1', name: 'volume.shop_data', deleteAt: 0 } } }
+const KEPT = { id: 'V1', name: 'volume.shop_data', deleteAt: 0, run: null, writtenAt: 0, sizeMiB: 64 }
+const KEPT_DISK = { v1: { state: 'stopped', install: 0, problem: '', kept: KEPT } }
 
 // Fields of a service.
 export const MOUNT = { volumes: [{ name: 'data', path: '/data' }] }
@@ -67,8 +67,9 @@ export function closeVolume (deployer: Deployer): void {
 }
 
 /** Let the node `a` keep the disk that a restore has replaced. */
-export function keepDisk (deployer: Deployer, isAdminOnly = false): void {
-  const replaced = { set: 'abc', at: 1, ids: ['V1'], last: { id: 'V1', node: 'a', fields: {}, isAdminOnly } }
+export function keepDisk (deployer: Deployer, isAdminOnly = false, disposable: readonly string[] = []): void {
+  const last = { id: 'V1', node: 'a', fields: {}, isAdminOnly }
+  const replaced = { set: 'abc', at: 1, ids: ['V1'], disposable, last }
   deployer.put('vm', 'volume.shop_data', { ...volumeDefinition(), replaced }, OWN)
   deployer.role.apply({ members: [MEMBER], feeds: [feed(GUEST_TOPICS.guests, 'a', KEPT_DISK)] })
 }

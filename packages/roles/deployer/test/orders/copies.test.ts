@@ -3,8 +3,7 @@ import { BACKUP_RECORD, GUEST_TOPICS, type RestorePlan, ROUTE, volumeDefinition 
 import t from 'tap'
 import { role } from '../../src/index.ts'
 import { APP } from '../../src/kinds.ts'
-import { CAPABILITIES } from '../checks/states.ts'
-import { feed, placeGuests } from '../checks/orders.ts'
+import { CAPABILITIES, feed, placeGuests } from '../checks/states.ts'
 import { ADMIN, changesIn, Deployer, imageOf, OPERATOR, type Services } from '../deployer.ts'
 
 const REFRESH = { as: 'staging', replace: true }
@@ -193,12 +192,13 @@ t.test('a refresh tells the size of what it keeps, and how to free what earlier 
   t.match(await warnings(), /staging_data has 2 kept disks .* about 4.0 GiB.*hivemind volume discard ID.*: V1, V2$/)
 })
 
-t.test('a refresh announces the disposable disks of reachable nodes, and orders only those that were shown', async t => {
+t.test('a refresh announces the disposable disks of reachable nodes, and orders only those shown', async t => {
   const deployer = await copied()
   const replaced = { set: 'last', at: 1, ids: ['V1', 'V2', 'V3', 'V4'], disposable: ['V1', 'V2', 'V3'] }
   deployer.put('vm', 'volume.staging_data', { ...volumeDefinition(), replaced }, { 'hivemind-app': 'staging' })
-  const keeping = (origin: string, ...ids: string[]) => feed(GUEST_TOPICS.guests, origin, Object.fromEntries(ids.map(id =>
-    [id.toLowerCase(), { kept: { id, name: 'volume.staging_data', deleteAt: 0, run: null, writtenAt: 0, sizeMiB: 64 } }])))
+  const disk = { name: 'volume.staging_data', deleteAt: 0, run: null, writtenAt: 0, sizeMiB: 64 }
+  const keeping = (origin: string, ...ids: string[]) =>
+    feed(GUEST_TOPICS.guests, origin, Object.fromEntries(ids.map(id => [id.toLowerCase(), { kept: { ...disk, id } }])))
   deployer.role.apply({
     members: ['a', 'b'].map(id => ({ id, name: id, addresses: [], reachable: id === 'a' })),
     feeds: [keeping('a', 'V1', 'V2', 'V4'), keeping('b', 'V3')]
@@ -248,7 +248,8 @@ t.test('a restore offers no undo for a disk that is lost or has never existed', 
 })
 
 t.test('a plan tells the first size of a volume that is new, and has none in its file', async t => {
-  const volumes = [{ name: 'data', path: '/data' }, { name: 'new', path: '/a' }, { name: 'set', path: '/b', sizeMiB: 64 }]
+  const volumes =
+    [{ name: 'data', path: '/data' }, { name: 'new', path: '/a' }, { name: 'set', path: '/b', sizeMiB: 64 }]
   const { notes } = await (await copied(file({ runtime: {} }))).plan(file({ runtime: {}, volumes }))
   t.match(notes.join('\n'), /^these new volumes begin .* x-hivemind.size: new \(2.0 GiB\)$/m)
 })

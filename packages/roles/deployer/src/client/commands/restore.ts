@@ -276,7 +276,7 @@ async function awaitDiscards (context: Context, plan: RestorePlan): Promise<void
     const status = await withRetries(context, hint, async () => await fetchProgress(context, plan))
     if (status?.restore?.id !== plan.restore.id || status.restore.discarding === undefined) return
     if (performance.now() > endMs)
-      return context.progress.print('warning: the disks of earlier refreshes are not deleted yet: hivemind volume disks')
+      return context.progress.print('warning: the earlier disks are not deleted yet: hivemind volume disks')
     context.progress.step('deleting the disks of earlier refreshes')
   }
 }

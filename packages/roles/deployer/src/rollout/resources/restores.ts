@@ -50,7 +50,8 @@ export function planDiscards (
   const { application, snapshot, name, isTrial, isRemoving } = rollout
   if (application?.app.copyOf === undefined || isTrial || isRemoving || snapshot.restoresOf(name).length > 0)
     return { operations: [] }
-  const works = services.every(({ isDone }) => isDone) && [...retests.values()].every(({ state }) => state !== 'testing')
+  const works = services.every(({ isDone }) => isDone) &&
+    [...retests.values()].every(({ state }) => state !== 'testing')
   const operations = (works ? snapshot.ownedBy(name, GUEST_KINDS.guest) : []).flatMap(row => {
     const replaced = replacedIn(row)
     if (replaced?.discards?.isDue !== false) return []

@@ -3,8 +3,8 @@ import { RELEASE_SNAPSHOT_SUPPORT, volumeDefinition } from '@hivemind/contracts'
 import { APP, RELEASE, type Run } from '../../../src/kinds.ts'
 import { imageOf } from '../../deployer.ts'
 import {
-  addBackup, addReplica, addRun, addSource, CAPABILITIES, MOUNT, OWN, patchRows, placeGuests, SITE, serveBlog,
-  TWO_MOUNTS
+  addBackup, addReplica, addRun, addSource, CAPABILITIES, keepDisk, MOUNT, OWN, patchRows, placeGuests, SITE,
+  serveBlog, TWO_MOUNTS
 } from '../states.ts'
 import { APPLIES, type Cases, RELEASES, RESTORES, SHRINKING, STARTS, TAKEOVER } from './case.ts'
 
@@ -108,6 +108,10 @@ export const DATA_LOSS: Cases = {
       deployer.put(APP.name, 'shop', null)
     },
     line: /^refusal: shop was removed, but these volumes still have newer data/, orders: ['restore']
+  },
+  disposableDisks: {
+    web: MOUNT, disturb: deployer => keepDisk(deployer, false, ['V1']),
+    line: /^deletes: the disks that earlier refreshes have kept/, orders: ['refresh'], spared: ['restore', 'undo']
   },
   incompleteSet: {
     web: TWO_MOUNTS,

@@ -57,6 +57,11 @@ export const NOTICES: Cases = {
     others: { ...CALLER, db: MOUNT }, options: { restart: { services: ['web'] } },
     line: /^note: these keep running while what they depend on gets new addresses/, orders: RELEASES, spared: ['copy']
   },
+  aboutNewVolumes: {
+    web: { ...MOUNT, runtime: {} }, next: { volumes: [...MOUNT.volumes, { name: 'queue', path: '/queue' }] },
+    line: /^note: these new volumes begin at this size and grow/,
+    orders: ['apply', 'apply --no-start'], spared: ['copy']
+  },
   isolation: {
     web: MOUNT,
     line: /^note: staging has no routes, no backups and no way out/, orders: ['copy', 'verify'], spared: ['refresh']
