@@ -10,7 +10,7 @@ const PROFILE = 'hivemind-container'
 const LABELS = 'cat /proc/1/attr/current /proc/self/attr/current'
 /** Debian 13 has profiles without rules that only give a name to runc and BusyBox. */
 const UNCONFINED = /^((unconfined|\w+ \(unconfined\))\n?){2}$/
-const PERMISSIVE = /^(hivemind-container-permissive \(enforce\)\n?){2}$/
+const PERMISSIVE = `${PROFILE}-permissive (enforce)\n${PROFILE}-permissive (enforce)`
 /** Docker's default profile denies these. None changes the machine, since files are only opened. */
 const DENIED = [
   'mount -t tmpfs none /mnt && umount /mnt',
@@ -44,10 +44,10 @@ async function checkRules (machine: Machine): Promise<void> {
   assert.equal(await failures(`aa-exec --profile ${PROFILE} --`), DENIED.join('\n'))
 }
 
-async function checkProfileOfNode (machine: Machine): Promise<void> {
+async function checkProfileOfNode (machine: Machine, app?: string, service?: string): Promise<void> {
   await machine.run(`cp /bin/cat ${CAT}; apparmor_parser --replace`, `profile cat ${CAT} { /{opt,usr}/** rm, }`)
   assert.match((await machine.try(`${CAT} /etc/group`)).stderr, /Permission denied/)
-  assert.match(await exec(machine, `${CAT} /etc/group`), /^root:/)
+  assert.match(await exec(machine, `${CAT} /etc/group`, app, service), /^root:/)
 }
 
 export const confine: Part = async machine => {
@@ -67,6 +67,8 @@ export const grantRights: Part = async machine => {
   writeFileSync(join(machine.folder, 'rights.env'), `DIGEST=${sha256}\n`)
   await apply(machine, 'rights.yaml', '--env-file', 'rights.env')
   assert.match(await exec(machine, LABELS, 'rights', 'free'), UNCONFINED)
-  assert.match(await exec(machine, `mount -t tmpfs none /tmp; ${LABELS}`, 'rights', 'mounter'), PERMISSIVE)
+  assert.equal(await exec(machine, `mount -t tmpfs none /tmp; ${LABELS}`, 'rights', 'mounter'), PERMISSIVE)
+  await checkProfileOfNode(machine, 'rights', 'mounter')
+  await machine.run('dmesg --clear')
   await type(machine, 'app remove rights --yes')
 }

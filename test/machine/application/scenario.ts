@@ -50,7 +50,7 @@ const cutPower: Part = async machine => {
 
 export const application: Scenario = {
   suite: 'trixie',
-  emulator: qemu,
+  emulator: qemu('8G'),
   parts: {
     install, image: importImage, deploy, firewall: checkFirewall, limits: checkLimits, backup: backUp, restore,
     growth: grow, systemd: disturbLimits, fstrim: checkTrim, apparmor: confine, rights: grantRights, reboot,

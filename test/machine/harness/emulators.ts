@@ -21,32 +21,30 @@ const PROBE_MS = 8_000
 
 const words = (text: string): string[] => text.trim().split(/\s+/)
 
-/**
- * Debian's cloud kernel has NVMe and ext4 built in. QEMU ends when the guest reboots or panics. The memory is for forty
- * replicas, which count as 128 MiB each.
- */
+/** Debian's cloud kernel has NVMe and ext4 built in. QEMU ends when the guest reboots or panics. */
 const qemuWith = (image: Image, options: string, kernelOptions: string): string[] => [
-  ...words(`qemu-system-x86_64 -nodefaults -display none -serial stdio -no-reboot -m 8G ${options}
+  ...words(`qemu-system-x86_64 -nodefaults -display none -serial stdio -no-reboot ${options}
     -drive file=disk.img,format=raw,if=none,id=disk,cache=unsafe,discard=unmap -device nvme,drive=disk,serial=1`),
   '-kernel', join(image.root, 'vmlinuz'), '-append', `${KERNEL_OPTIONS} ${kernelOptions}`
 ]
 
 /** Within another virtual machine, /dev/kvm may open although guests hang. So see whether a guest runs a program. */
 function bootsWithKvm (image: Image, folder: string): boolean {
-  const [program = '', ...rest] = qemuWith(image, `${KVM} -snapshot`, 'init=/bin/true')
+  const [program = '', ...rest] = qemuWith(image, `${KVM} -m 1G -snapshot`, 'init=/bin/true')
   const { stdout } = spawnSync(program, rest, { cwd: folder, timeout: PROBE_MS, killSignal: 'SIGKILL' })
   return String(stdout).includes('Attempted to kill init! exitcode=0x00000000')
 }
 
 let accelerator: string | undefined
 
-export const qemu: Emulator = (image, folder) => {
+/** @param memory - such as `2G` */
+export const qemu = (memory: string): Emulator => (image, folder) => {
   if (accelerator === undefined) {
     accelerator = bootsWithKvm(image, folder) ? KVM : TCG
     console.log(accelerator === KVM ? 'QEMU uses KVM' : 'no guest boots with KVM here, so QEMU emulates the processor')
   }
   const network = '-netdev tap,id=lan,ifname=tap0,script=no,downscript=no -device virtio-net-pci,netdev=lan,romfile='
-  return qemuWith(image, `${accelerator} ${network}`, 'rw')
+  return qemuWith(image, `${accelerator} -m ${memory} ${network}`, 'rw')
 }
 
 /** Much cheaper than emulation, but Debian builds it without WireGuard and without nftables for IPv4. */
