@@ -77,19 +77,8 @@ t.test('when a node dies, the others keep what they had, and take only the repli
 
 t.test('a replica that allocates without end is named, and harms neither the log nor one with a limit', async t => {
   await apply('bank', { steady: service(2, holding(24), { mem_limit: '32m' }) })
-  const words = [
-    'app',
-    'exec',
-    'shop',
-    'tiny',
-    '--data-dir',
-    cluster.living.dataDir,
-    '--',
-    'sh',
-    '-c',
-    'tail /dev/zero'
-  ]
-  t.equal((await run(words)).code, 137)
+  const inReplica = ['app', 'exec', 'shop', 'tiny', '--data-dir', cluster.living.dataDir, '--']
+  t.equal((await run([...inReplica, 'sh', '-c', 'tail /dev/zero'])).code, 137)
   // The estimates of seven replicas would raise the cap to 896 MiB.
   await problemWith(/service tiny of shop was killed .* share 728.0 MiB/)
   t.strictSame((await replicasOf('bank')).map(({ restarts, memoryKills }) => restarts + memoryKills), [0, 0])

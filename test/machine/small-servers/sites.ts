@@ -32,7 +32,11 @@ export async function checkSites (machine: Machine): Promise<void> {
 export const fillWithSites: Part = async machine => {
   const waiting = SITES.values()
   await deploy(machine, waiting.next().value ?? '') // It enables the roles.
-  await Promise.all(Array.from({ length: AT_ONCE }, async () => { for (const name of waiting) await deploy(machine, name) }))
+  await Promise.all(
+    Array.from({ length: AT_ONCE }, async () => {
+      for (const name of waiting) await deploy(machine, name)
+    })
+  )
   await checkSites(machine)
 }
 

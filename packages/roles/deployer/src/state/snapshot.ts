@@ -349,6 +349,18 @@ export class Snapshot {
 
   memoryOf (row: ResourceRow): Memory { return memoryOfDefinition(row.definition, this.factOf(row)) }
 
+  /**
+   * The largest peak among the replicas of a service that should run and have no limit; undefined if none is known. The
+   * last report of a lost node still counts.
+   */
+  servicePeakMiB (app: string, service: string): number | undefined {
+    const peaks = this.ownedBy(app, GUEST_KINDS.guest)
+      .filter(({ tags }) => tags[TAGS.service] === service && tags[TAGS.run] === undefined)
+      .filter(({ definition: { wanted, replica } }) => wanted === 'running' && (replica as ReplicaFields)?.sharesMemory)
+      .map(row => this.memoryOf(row).peakMiB)
+    return Math.max(0, ...peaks) || undefined
+  }
+
   /** @returns undefined for a node that has not reported */
   freeMemoryOf (node: string, counts: (guest: ResourceRow) => boolean = () => true): Memory | undefined {
     const offeredMiB = this.#offers.get(node)?.facts.node.memoryMiB

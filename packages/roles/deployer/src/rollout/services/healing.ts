@@ -13,7 +13,6 @@ import type { ServiceVersion } from '../../state/applications.ts'
 import { TAGS } from '../../state/names.ts'
 import type { Replica } from '../../state/snapshot.ts'
 import { LIMITS_MS } from '../model/clock.ts'
-import { servicePeakMiB } from '../model/memory.ts'
 import { change, type Operation } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 
@@ -117,7 +116,7 @@ export function spread (version: ServiceVersion, own: readonly Replica[], rollou
 export function candidateNodes (
   { name, spec }: ServiceVersion, replicas: readonly Replica[], { name: app, snapshot }: RolloutState
 ): readonly MemberRow[] {
-  const needed = memoryOfSpec(spec, servicePeakMiB(app, name, snapshot))
+  const needed = memoryOfSpec(spec, snapshot.servicePeakMiB(app, name))
   return snapshot.nodesFor([spec], needed).filter(node => !snapshot.isOfPool(node))
     .sort((one, other) => countOn(one, replicas) - countOn(other, replicas) || (one.name < other.name ? -1 : 1))
 }

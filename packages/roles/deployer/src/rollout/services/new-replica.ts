@@ -8,7 +8,6 @@ import { networkName, TAGS, volumeName } from '../../state/names.ts'
 import { isAdminOnly, isTrusted, labelOf, partsOf } from '../../state/ownership.ts'
 import type { Machine } from '../../state/snapshot.ts'
 import { firstDiskMiB } from '../model/first-sizes.ts'
-import { servicePeakMiB } from '../model/memory.ts'
 import { type Cause, create, type Operation } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { offersOf } from './offers.ts'
@@ -56,7 +55,7 @@ export function createReplica (version: ServiceVersion, replica: NewReplica, rol
     application: rollout.name, service: version.name, revision, spec, secret, hostname,
     diskGroup: supportsSharedDisks(rollout.snapshot.view) ? diskGroup : undefined,
     firstDiskMiB: firstDiskMiB(spec, rollout.snapshot),
-    inheritedMiB: run ? undefined : servicePeakMiB(rollout.name, version.name, rollout.snapshot),
+    inheritedMiB: run ? undefined : rollout.snapshot.servicePeakMiB(rollout.name, version.name),
     isFailover: (isFailover && supportsMeasuredMemory(rollout.snapshot.view)) || undefined,
     networks: networksOf(rollout.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },

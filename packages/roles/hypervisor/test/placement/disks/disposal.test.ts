@@ -8,8 +8,14 @@ import type { PlacementView } from '../../../src/placement/view.ts'
 import { restoreVm } from '../../../src/shared/vm.ts'
 
 const NAME = 'volume.staging_data'
-const rowOf = (id: string, replaced?: Replaced): GuestRow =>
-  ({ id, kind: 'vm', name: NAME, parent: 'a', tags: {}, definition: { ...volumeDefinition(), installed: true, replaced } })
+const rowOf = (id: string, replaced?: Replaced): GuestRow => ({
+  id,
+  kind: 'vm',
+  name: NAME,
+  parent: 'a',
+  tags: {},
+  definition: { ...volumeDefinition(), installed: true, replaced }
+})
 const reportOf = (id: string, more = {}) => ({ id, name: NAME, run: null, writtenAt: 5, sizeMiB: 64, ...more })
 
 /** One volume on the node `a`, with the disks that the node keeps. */
