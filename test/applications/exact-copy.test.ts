@@ -87,12 +87,13 @@ const FILL = `cd "$0"; mkdir -m 2750 photos; mkdir -m 555 closed
   echo d > tagged; setfattr -n user.origin -v scanner tagged
   chown -hR 5:6 .; find . -exec touch -h -d 2020-02-02 {} +`
 const DROPPED = /warning: .*: payroll \(ACL\), photos \(default ACL\), tagged \(attribute user.origin\)\n/
+const OUTWARD = /^warning: these links point outside the copy, .*: away -> \/etc\/hosts\n$/
 
 t.test('a tree differs after its way in and out only by the ACLs and attributes that were named', async t => {
   runSystem('sh', '-ec', FILL, `${home}/tree`)
   expectOk(await copy(`${home}/db`, 'web:/files/payroll'))
   t.match(await copy('--delete', `${home}/tree/.`, 'web:/files'), { code: 0, stderr: DROPPED })
-  t.match(await copy('web:/files', `${home}/back`), { code: 0, stderr: /^$/ })
+  t.match(await copy('web:/files', `${home}/back`), { code: 0, stderr: OUTWARD })
   const differences = (options: string): string[] =>
     runSystem('rsync', options, '--delete', `${home}/tree/`, `${home}/back/`).split('\n').filter(Boolean)
   t.strictSame(differences('-niaHAXc'), ['.f...p...a. payroll', '.f........x tagged', '.d.......a. photos/'])

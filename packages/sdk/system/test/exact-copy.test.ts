@@ -80,10 +80,13 @@ t.test('holes, hard links, times, closed folders, any names and absolute links a
   utimesSync(`${from}/closed`, 2_000, 2_000.9999)
   chmodSync(`${from}/closed`, 0o555)
 
+  symlinkSync('closed/first', `${from}/near`)
+  const outwardLinks = { count: 1, first: ['away -> /etc/caf\uFFFD'] }
+
   for (const round of ['first', 'second'])
     t.strictSame(
       await receive(send(`${from}/.`), to),
-      { files: 5, bytes: 9_048_578, leftOutCount: 0, leftOut: [] },
+      { files: 5, bytes: 9_048_578, leftOutCount: 0, leftOut: [], outwardLinks },
       round
     )
   t.ok(readFileSync(`${to}/sparse`).equals(readFileSync(`${from}/sparse`)))

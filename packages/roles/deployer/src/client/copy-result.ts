@@ -25,10 +25,11 @@ function listed (text: string, sample: Sample | undefined): string[] {
 }
 
 export function showCopied ({ output, progress }: Context, item: FinishedCopy): ExitCode {
-  const { files, bytes, direction, replica, source, leftOut, leftOutCount, dropped, leftBehind, deleted } = item
+  const { files, bytes, direction, replica, source, leftOut, leftOutCount, deleted } = item
   const warnings = [
-    ...listed('the copy lacks what is named in parentheses', dropped),
-    ...listed(`${LEFT_BEHIND}. ${REMEDIES[direction]}`, leftBehind)
+    ...listed('the copy lacks what is named in parentheses', item.dropped),
+    ...listed('these links point outside the copy, so whatever you write to them goes there', item.outwardLinks),
+    ...listed(`${LEFT_BEHIND}. ${REMEDIES[direction]}`, item.leftBehind)
   ]
   for (const warning of warnings) progress.print(`warning: ${warning}`)
   const sentence = `copied ${files} ${files === 1 ? 'file' : 'files'} with ${formatSize(bytes)} ` +

@@ -34,7 +34,10 @@ export interface ReceiveOptions {
   readonly path: string
   /** From `nameOfCopy`. */
   readonly name: string
-  /** Whether a link may point to something outside the copy. With `below-top`, the copy itself must not be one. */
+  /**
+   * Whether a link may point to something outside the copy. With `below-top`, the copy itself must not be one, and the
+   * result names the others.
+   */
   readonly allowsAnyLink: boolean | 'below-top'
   /** Whether everything gets its numeric owner, permissions and time from the archive, even existing folders. */
   readonly keepsOwners?: boolean | undefined
@@ -177,7 +180,9 @@ class Receiver {
     if (found !== undefined) this.#leftovers.enterFolder(place)
   }
 
-  #writeSymbolicLink (path: string, { entry, link }: Item): void {
+  #writeSymbolicLink (path: string, { entry, below, link }: Item): void {
+    if (this.#options.allowsAnyLink === 'below-top' && !staysInside(below, link))
+      noteIn(this.#result, 'outwardLinks', `${below} -> ${link}`)
     this.#partial.createLink(path, partial => atEntry(this.#tree, partial, place => {
       symlinkSync(onDisk(link), place)
       if (!this.#options.keepsOwners) return

@@ -21,14 +21,18 @@ export interface Copied {
   /** If the copy has overwritten files: what the destination still has although the source lacks it. */
   leftBehind?: Sample
   deleted?: Sample
+  /** On the user's own machine: the new links that may point outside the copy. */
+  outwardLinks?: Sample
 }
+
+type SampleName = 'dropped' | 'leftBehind' | 'deleted' | 'outwardLinks'
 
 export function noteLeftOut (result: Copied, path: string, why: string): void {
   if (++result.leftOutCount <= LEFT_OUT_MAX.entries)
     result.leftOut.push({ path: path.slice(0, LEFT_OUT_MAX.length).toWellFormed(), why })
 }
 
-export function noteIn (result: Copied, list: 'dropped' | 'leftBehind' | 'deleted', text: string): void {
+export function noteIn (result: Copied, list: SampleName, text: string): void {
   const sample = result[list] ?? { count: 0, first: [] }
   result[list] = sample
   // Control characters would take six bytes each in the message.
