@@ -6,7 +6,8 @@
  * and 1.1 for the page cache. 30 idle replicas may take 3 GiB of disk, and one of them must be able to write 900 MB.
  *
  * Needs root, micromamba, iptables, redis-tools, wrk, and what the long tests install. `--rounds 5`, `--seconds 2`,
- * `--only reads,writes,protected,redis,route,disk,link`, `--replicas 30`, `--json`.
+ * `--only reads,writes,protected,redis,route,disk,link`, `--replicas 30`, `--json`. `--journal` puts both products
+ * on an ext4 with a journal, in a loop file.
  */
 import { parseArgs } from 'node:util'
 import { installDocker } from '../test/docker/engines/docker.ts'
@@ -14,6 +15,7 @@ import { Cleanup } from '../test/support/cleanup.ts'
 import { enterOwnNetwork } from '../test/support/host-network.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { requireProgram } from './measure/processes.ts'
+import { mountJournalledExt4 } from './measure/workload/journal.ts'
 import { measureLink, measureRedis, measureRoute } from './measure/workload/network.ts'
 import { measureDisk, measureProtectedWrites, measureReads, measureWrites } from './measure/workload/storage.ts'
 import { type Row, Testbed } from './measure/workload/testbed.ts'
@@ -24,6 +26,7 @@ const PARTS = {
   route: measureRoute, disk: measureDisk, link: measureLink
 }
 const PACKAGES = { pgbench: 'postgresql', 'redis-benchmark': 'redis-tools', wrk: 'wrk', fincore: 'util-linux-extra' }
+const JOURNALLED_GIB = 20
 
 const { values } = parseArgs({
   options: {
@@ -31,6 +34,7 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '2' },
     replicas: { type: 'string', default: '30' },
+    journal: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false }
   }
 })
@@ -62,6 +66,7 @@ process.env['TMPDIR'] ??= '/var/tmp' // /tmp may be in memory.
 enterOwnNetwork()
 const cleanup = new Cleanup()
 try {
+  if (values.journal) process.env['TMPDIR'] = await mountJournalledExt4(cleanup, JOURNALLED_GIB)
   const testbed = await Testbed.start(cleanup, options)
   const rows: Row[] = []
   print('| work | beside | baseline | hivemind | ratio | limit |\n|---|---|---|---|---|---|')
@@ -72,5 +77,6 @@ try {
     }
   }
   if (rows.some(row => limitOf(row)?.isMet === false)) process.exitCode = 1
-  console.log(values.json ? JSON.stringify(rows) : `${await testbed.docker.version()}; ${loadAverageText()}`)
+  const disk = values.journal ? 'an ext4 with a journal, in a loop file' : "the machine's own file system"
+  console.log(values.json ? JSON.stringify(rows) : `${await testbed.docker.version()}; on ${disk}; ${loadAverageText()}`)
 } finally { cleanup.run() }

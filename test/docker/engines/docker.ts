@@ -23,7 +23,9 @@ const COMPOSE = join(CACHE, `compose-${COMPOSE_VERSION}`)
 /** `storage_opt.size` needs btrfs. Docker's own unit of systemd also raises the soft limit of files to the hard one. */
 const DAEMON = `set -e; exec > daemon.log 2>&1
   # This namespace has copies of the mounts of other tests, which would keep their disks busy.
-  findmnt --list --noheadings --output TARGET | grep -E '^(/var)?/tmp/' | sort -r | xargs -r umount --lazy || true
+  findmnt --list --noheadings --output TARGET | grep -E '^(/var)?/tmp/' | sort -r | while read -r point; do
+    case $PWD in "$point"/*) ;; *) umount --lazy "$point" || true; esac
+  done
   mkdir -p /etc/docker data
   for folder in /run /etc/docker; do mount -t tmpfs tmpfs $folder; done
   if $2 && [ ! -e disk ]; then truncate --size 32G disk && mkfs.btrfs --quiet disk; fi
