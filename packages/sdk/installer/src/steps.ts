@@ -82,5 +82,8 @@ admit_guests_beside_docker() {
 # Rules of the firewall, links of services and what the scripts of packages write must survive a power cut.
 sync_system() { sync --file-system /etc /var/lib; }
 
+# Without --data, the sync of uutils flushes all disks instead of these files, and reports no error.
+sync_files() { sync --data "$@"; }
+
 join_cluster() { sync_system; step 'join the cluster' 1 hivemind join "$@"; }
 `

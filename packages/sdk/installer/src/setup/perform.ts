@@ -119,7 +119,8 @@ const nodeOptions = ({ name, address }: NodePlan): string =>
 async function createCluster (node: NodePlan<Machine>, { request: { id, name } }: Setup): Promise<string> {
   const output = await node.machine.change([
     `[ ! -e ${DATA_DIR}/agent.json ] || { report 'it has got a cluster meanwhile'; exit 1; }`,
-    `mkdir -p ${STATE_DIR}; echo ${quoted(id)} > ${STATE_DIR}/founded-by; sync ${STATE_DIR}/founded-by`,
+    `mkdir -p ${STATE_DIR}; echo ${quoted(id)} > ${STATE_DIR}/founded-by`,
+    `sync_files ${STATE_DIR}/founded-by ${STATE_DIR}`,
     `created=$(hivemind init --cluster ${quoted(name)} ${nodeOptions(node)} 2> output) || { last_line >&2; exit 1; }`,
     'printf %s "$created" >&3'
   ])

@@ -106,7 +106,7 @@ async function beginUpgrade ({ member, machine }: UpgradeNode<Machine>): Promise
   const obstacle = obstacleOf(health, member.version, faults)
   if (obstacle !== null) throw failure(`node ${member.name} was not upgraded, because ${obstacle}`)
   await machine.change([
-    REPACK, `mkdir -p ${STATE_DIR}`, `mv repacked.deb ${PREVIOUS}`, `sync ${PREVIOUS} ${STATE_DIR}`,
+    REPACK, `mkdir -p ${STATE_DIR}`, `mv repacked.deb ${PREVIOUS}`, `sync_files ${PREVIOUS} ${STATE_DIR}`,
     `printf %s ${quoted(faults.join('\n'))} > ${UPGRADING}`
   ])
   return faults
