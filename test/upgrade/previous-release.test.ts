@@ -65,7 +65,18 @@ async function applyUnchanged (t: Test): Promise<void> {
   t.hasStrict(await applyText('new', 'staff', GUARDED), { changed: false, release: 1 }, 'auth is unchanged')
 }
 
-addUpgradeSteps('0.1.5', applyUnchanged)
+/** The page of the wiki is read when that starts again. */
+async function refuseDeletion (t: Test): Promise<void> {
+  const line = `hive:app cp wiki --archive --delete ${cluster.path('staff')}/. web:/pages`
+  await t.rejects(type('new', line), /0\.1\.5 knows no --delete.*hivemind upgrade finish/s)
+}
+
+step('nodes of 0.1.5 refuse a copy that deletes', refuseDeletion)
+
+addUpgradeSteps('0.1.5', async t => {
+  await applyUnchanged(t)
+  await refuseDeletion(t)
+})
 
 step('the unchanged file keeps its replica and its password', async t => {
   await applyUnchanged(t)
