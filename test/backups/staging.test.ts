@@ -10,7 +10,7 @@ import t from 'tap'
 import { get } from '../applications/load.ts'
 import { Shop } from '../applications/shop.ts'
 import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
 import { expectOk, until } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
 
@@ -35,7 +35,7 @@ const composeOf = (app: string, volume: string): string => `services:
     command: ["sh", "/site/serve.sh"]
     storage_opt: { size: 64M }
     volumes: ["./site:/site:ro", "${volume}:/data"]
-    healthcheck: { test: "! grep -s poison /data/migrations", interval: 1s }
+    healthcheck: { test: "! grep -s ${app}-poison /data/migrations", interval: 1s }
     x-hivemind: { route: ${app}.test, port: 8000 }
 volumes:
   ${volume}: { x-hivemind: { backup: daily, size: 64M } }
@@ -102,25 +102,44 @@ t.test('commands of volumes list and discard the kept disk, and move the volume'
 const keptIds = async (): Promise<unknown[]> => (await list('volume disks')).map(({ id }) => id).sort()
 const idOfCopy = async () => (await list('volume list')).find(({ name }) => name === 'staging_data')?.['id']
 
-t.test('a refresh deletes the disks of earlier refreshes, but only once its services work', async t => {
-  const refresh = async (...words: string[]) => expectOk(await cluster.run([...REFRESH.split(' '), '--yes', ...words]))
+const refresh = async (...words: string[]) => expectOk(await cluster.run([...REFRESH.split(' '), '--yes', ...words]))
+
+/** How many files of volumes the nodes have, and how many loop devices use their files. */
+const footprint = (): number[] => [
+  runSystem('find', fleet.directory, '-xdev', '-name', 'volume.ext4'),
+  runSystem('losetup', '--noheadings', '-O', 'BACK-FILE')
+].map(text => text.split('\n').filter(path => path.startsWith(`${fleet.directory}/`)).length)
+
+t.test('a refresh deletes the disks of earlier refreshes, says so first, and spares that of a restore', async t => {
   const ofRestore = await idOfCopy()
   await type('app restore staging --yes --wait 2m')
-  t.notMatch((await refresh()).stderr, 'this deletes')
-  for (let count = 1; count < 3; count++) {
-    const [[earlier], present] = [(await keptIds()).filter(id => id !== ofRestore), await idOfCopy()]
-    t.match((await refresh()).stderr, new RegExp(`this deletes the disks that earlier refreshes.*\\(${earlier}, `))
-    t.strictSame(await keptIds(), [ofRestore, present].sort())
-  }
+  const [first, { stderr }] = [await idOfCopy(), await refresh()]
+  t.notMatch(stderr, 'this deletes')
+  const [second, before] = [await idOfCopy(), footprint()]
+  const announcement = new RegExp(`this deletes the disks that earlier refreshes.*\\(${first}, `)
+  const asked = await cluster.run(REFRESH.split(' '))
+  t.match(asked.stdout + asked.stderr, announcement)
+  t.strictSame(await keptIds(), [ofRestore, first].sort())
+  t.match((await refresh()).stderr, announcement)
+  t.strictSame(await keptIds(), [ofRestore, second].sort())
+  t.strictSame(footprint(), before)
   t.match(await type('volume disks'), /^staging_data +. +stopped +[\d.]+ MiB +\d+ min ago /m)
+})
 
+t.test('a refresh whose service fails deletes nothing, even when that service is stopped', async t => {
   const [before, present] = [await keptIds(), await idOfCopy()]
-  await rows('blog', 'poison')
+  await rows('blog', 'staging-poison')
   await type('app backup blog')
+  expectOk(await fleet.run('a', 'app exec blog web -- busybox sed -i /poison/d /data/migrations'.split(' ')))
   await refresh('--detach')
   await until('its failing check', async () => (await type('app logs staging --health')).includes('poison'))
+  await type('app stop staging --yes --wait 2m')
   t.strictSame(await keptIds(), [...before, present].sort())
+  t.equal((await cluster.status('staging')).restore?.discarding?.length, 1)
   await type('app restore staging --undo --yes --wait 2m')
+  await type('app start staging --wait 2m')
+  t.strictSame([await idOfCopy(), await rows('staging')], [present, ['first', 'second']])
+  t.strictSame((await keptIds()).filter(id => before.includes(id)), before)
 })
 
 t.test('the advice leads back to the data after apply --empty and volume remove', async t => {
@@ -135,8 +154,9 @@ t.test('the advice leads back to the data after apply --empty and volume remove'
 
 t.test('app logs shows what a failing health check has printed', async t => {
   t.equal(await type('app logs staging --health'), '')
-  await rows('staging', 'poison')
-  t.match(await until('a failure', async () => await type('app logs staging --health') || undefined), /\| poison$/m)
+  await rows('staging', 'staging-poison')
+  const printed = await until('a failure', async () => await type('app logs staging --health') || undefined)
+  t.match(printed, /\| staging-poison$/m)
 })
 
 t.test('what a service got ahead of the first rollout is in the snapshot before that release', async t => {

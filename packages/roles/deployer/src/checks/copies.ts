@@ -119,7 +119,7 @@ export function disposableDisks ({ restore: { selection } }: ChangeWith<'restore
 
 /** Older nodes do not report the size of a kept disk, so that of the present volume stands in for it. */
 export function keptParts ({ app, restore, snapshot, now }: ChangeWith<'restore'>): Consequence[] {
-  const discards = new Set(restore.selection.volumes.flatMap(({ draft }) => draft.discards ?? []))
+  const discards = new Set(restore.selection.volumes.flatMap(({ draft }) => draft.discards?.ids ?? []))
   const volumes = restore.volumes.sourcesOf(restore.replaced, now).map(({ name, kept }) => {
     const row = snapshot.find(GUEST_KINDS.guest, volumeResourceName(name))
     const ids = kept.map(({ id }) => id).filter(id => !discards.has(id))

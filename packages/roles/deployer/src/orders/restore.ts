@@ -11,6 +11,7 @@ import { withWarningsField } from '../compat.ts'
 import { APP } from '../kinds.ts'
 import { nextNumber } from '../releases/checks.ts'
 import { findCopy, isCopyOf } from '../restores/copies.ts'
+import { withDiscards } from '../restores/disposal.ts'
 import {
   AppVolumes, backupAdminReasons, type Request, recordedVolumes, type Selection, usersOf
 } from '../restores/volumes.ts'
@@ -20,6 +21,7 @@ import { type Inventory, inventoryOf } from '../state/inventory.ts'
 import { volumeName } from '../state/names.ts'
 import { adminReasons } from '../state/rights.ts'
 import { Snapshot } from '../state/snapshot.ts'
+import { isStopped } from '../state/stops.ts'
 import { readServices } from './applications.ts'
 import { orderRelease } from './new-release.ts'
 import { baseChange, commitOrder, type OrderContext } from './order.ts'
@@ -112,13 +114,15 @@ async function cancel (order: Order): Promise<RestorePlan> {
 function proposeRestore ({ request, name, application, snapshot, context, set, now }: Order): ProposedRestore {
   const services = restoredServices(application)
   const volumes = new AppVolumes(name, services, snapshot)
-  const selection = request.undo
-    ? volumes.fromKeptDisks(request, { set, isAdmin: context.caller.isAdmin })
-    : volumes.fromBackup(request, now)
+  const { isAdmin } = context.caller
+  const running = application?.app.serving === 0 ? [] : services.filter(({ spec }) => !spec.job)
+  const chosen = request.undo ? volumes.fromKeptDisks(request, { set, isAdmin }) : volumes.fromBackup(request, now)
+  const started = running.filter(one => one.replicas > 0 && application && !isStopped(application.app, one.name))
+  const terms = { shown: request.discards, isAdmin, services: started.map(one => one.name) }
+  const selection = request.replace ? withDiscards(chosen, terms, snapshot) : chosen
   const replaced = selection.volumes.map(({ shown }) => shown.name)
   const others = volumes.names.filter(one => !replaced.includes(one))
   const { lost = [], left = [] } = Object.groupBy(others, one => volumes.isLost(one) ? 'lost' : 'left')
-  const running = application?.app.serving === 0 ? [] : services.filter(({ spec }) => !spec.job)
   return { request, services, volumes, selection, replaced, left, lost, restarted: usersOf(replaced, running) }
 }
 
@@ -135,7 +139,7 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
   // A restore writes only volumes, so the version of the application stays.
   const { serving = 0, version = 0 } = application?.app ?? {}
   const isUnmounted = serving === 0 || usersOf(replaced, services).length === 0
-  const discards = order.request.replace && selection.volumes.flatMap(({ draft }) => draft.discards ?? [])
+  const discards = order.request.replace && selection.volumes.flatMap(({ draft }) => draft.discards?.ids ?? [])
   const disks = proposed.volumes.sourcesOf(replaced, now).map(({ disk }) => disk.state)
     .filter(state => state !== 'blank' && state !== 'removed')
   const isFinal = disks.length === 0 || disks.some(state => state !== 'intact')

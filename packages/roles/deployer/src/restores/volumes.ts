@@ -40,7 +40,6 @@ import { TAGS, volumeName, volumeResource } from '../state/names.ts'
 import { isAdminOnly } from '../state/ownership.ts'
 import { volumesOf } from '../state/preview-volumes.ts'
 import type { Snapshot } from '../state/snapshot.ts'
-import { disposableDisksOf } from './disposal.ts'
 
 export type Request = z.output<typeof restoreRequest>
 type Service = Pick<ServiceVersion, 'name' | 'spec'>
@@ -188,12 +187,8 @@ export class AppVolumes {
     const isClosed = isAdminOnly({ name: this.#app, snapshot: this.#cluster }) ||
       (backup?.isAdminOnly === true && (copy !== undefined || specs.length === 0))
     const tags = { [TAGS.app]: app, ...isClosed && ADMIN_ONLY_MARK, ...copy === undefined && markOf(this.#rowOf(name)) }
-    const discards = request.replace
-      ? disposableDisksOf(this.#rowOf(name), this.#cluster).filter(({ id }) => request.discards?.includes(id) ?? true)
-      : undefined
-    const draft = { name: volumeResource(app, { name }), tags, definition }
     return {
-      draft: { ...draft, ...discards && { discards: discards.map(({ id }) => id) } }, backup, discards,
+      draft: { name: volumeResource(app, { name }), tags, definition }, backup,
       shown:
         part === undefined ? { name, from: 'nothing' } : { name, from: 'backup', files: part.files, bytes: part.bytes }
     }

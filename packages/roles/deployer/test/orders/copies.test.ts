@@ -192,13 +192,15 @@ t.test('a refresh tells the size of what it keeps, and how to free what earlier 
   t.match(await warnings(), /staging_data has 2 kept disks .* about 4.0 GiB.*hivemind volume discard ID.*: V1, V2$/)
 })
 
+const KEPT = { name: 'volume.staging_data', deleteAt: 0, run: null, writtenAt: 0, sizeMiB: 64 }
+const keeping = (origin: string, ...ids: string[]) =>
+  feed(GUEST_TOPICS.guests, origin, Object.fromEntries(ids.map(id => [id.toLowerCase(), { kept: { ...KEPT, id } }])))
+const discardsIn = (deployer: Deployer) => Object(newVolumes(deployer)[0]?.definition['replaces']).discards
+
 t.test('a refresh announces the disposable disks of reachable nodes, and orders only those shown', async t => {
   const deployer = await copied()
   const replaced = { set: 'last', at: 1, ids: ['V1', 'V2', 'V3', 'V4'], disposable: ['V1', 'V2', 'V3'] }
   deployer.put('vm', 'volume.staging_data', { ...volumeDefinition(), replaced }, { 'hivemind-app': 'staging' })
-  const disk = { name: 'volume.staging_data', deleteAt: 0, run: null, writtenAt: 0, sizeMiB: 64 }
-  const keeping = (origin: string, ...ids: string[]) =>
-    feed(GUEST_TOPICS.guests, origin, Object.fromEntries(ids.map(id => [id.toLowerCase(), { kept: { ...disk, id } }])))
   deployer.role.apply({
     members: ['a', 'b'].map(id => ({ id, name: id, addresses: [], reachable: id === 'a' })),
     feeds: [keeping('a', 'V1', 'V2', 'V4'), keeping('b', 'V3')]
@@ -207,7 +209,28 @@ t.test('a refresh announces the disposable disks of reachable nodes, and orders 
   t.match(losses?.join(), /succeeded: data of 1970\S+ \(V1, 64.0 MiB\), data of \S+ \(V2, 64.0 MiB\)$/)
   t.match(warnings?.join(), /leaves alone.*: V4, V3$/)
   await deployer.order('restore', { ...REFRESH, discards: ['V2', 'V4'] })
-  t.strictSame(Object(newVolumes(deployer)[0]?.definition['replaces']).discards, ['V2'])
+  t.strictSame(discardsIn(deployer), { ids: ['V2'], services: ['db'] })
+})
+
+t.test('only the refresh of an admin deletes a disk that was admin-only', async t => {
+  for (const [caller, ids] of [[OPERATOR, ['V2']], [ADMIN, ['V1', 'V2']]] as const) {
+    const deployer = await copied()
+    const replaced = { set: 'last', at: 1, ids: ['V1', 'V2'], disposable: ['V1', 'V2'], adminOnly: ['V1'] }
+    deployer.put('vm', 'volume.staging_data', { ...volumeDefinition(), replaced }, { 'hivemind-app': 'staging' })
+    deployer.role.apply({
+      members: [{ id: 'a', name: 'a', addresses: [], reachable: true }], feeds: [keeping('a', 'V1', 'V2')]
+    })
+    await deployer.order('restore', { ...REFRESH, discards: ['V1', 'V2'] }, caller)
+    t.strictSame(discardsIn(deployer).ids, ids)
+  }
+})
+
+t.test('a refresh waits for no job, and for no service that is stopped or scaled to zero already', async t => {
+  const deployer = await copied({ ...file(), web: {}, worker: {}, migrate: { job: true } })
+  const { definition } = deployer.rows(APP.name).find(({ name }) => name === 'staging') ?? {}
+  deployer.put(APP.name, 'staging', { ...definition, scale: { worker: 0 }, stopped: ['web'] })
+  await deployer.order('restore', REFRESH)
+  t.strictSame(discardsIn(deployer).services, ['db'])
 })
 
 t.test('a copy names the tokens that gain its data, and a temporary one lets none gain it', async t => {

@@ -11,7 +11,7 @@
 
 import { codeOfOlderReport } from '../compat.ts'
 import {
-  type Membership, membershipIn, type PromotionMode, type Replaced, replacedField
+  type Discards, type Membership, membershipIn, type PromotionMode, type Replaced, replacedField
 } from '../life-cycle/record.ts'
 import { advanceSet, enterSet, firstInstallation, type SetHead } from '../life-cycle/transitions.ts'
 import type { Salvaged } from '../storage/salvage.ts'
@@ -88,7 +88,7 @@ export interface ReplacementDraft extends Pick<GuestRow, 'name' | 'tags' | 'defi
   readonly id?: string
   readonly parent?: string
   /** Set only by the refresh of a copy: the kept disks that go when it has succeeded. */
-  readonly discards?: readonly string[]
+  readonly discards?: Discards
 }
 
 /** The time for a new set. It is later than that of all other sets, even if the clocks of the nodes disagree. */
@@ -115,7 +115,7 @@ export function replacementRows (
       DEFERRED.includes(field) ? 'later' : 'first'
     )
     const membership: Membership = {
-      set, at, name, fields: Object.fromEntries(later), ...discards && { discards: [...discards] },
+      set, at, name, fields: Object.fromEntries(later), ...discards && { discards },
       ...index === 0 && { head: { count: drafts.length, phase: 'filling' } }
     }
     return {

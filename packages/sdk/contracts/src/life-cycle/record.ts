@@ -20,6 +20,14 @@ const setStamp = {
 const promotionMode = z.enum(['failover', 'switchover'])
 export type PromotionMode = z.output<typeof promotionMode>
 
+const discardsField = z.object({
+  /** The kept disks whose deletion a refresh has announced. */
+  ids: z.array(z.string()),
+  /** The services that were meant to run when it was ordered, and must work with its data first. */
+  services: z.array(z.string())
+})
+export type Discards = z.output<typeof discardsField>
+
 /** The field `replaces`, which makes a resource a replacement until it has taken over its name. */
 const replacesField = z.object({
   ...setStamp,
@@ -27,8 +35,8 @@ const replacesField = z.object({
   name: z.string().max(128),
   /** The fields that it gets only with that name, such as addresses, which two guests cannot share. */
   fields: fields.optional(),
-  /** Only for the refresh of a copy: the kept disks whose deletion it has announced. Release 0.1.5 drops this. */
-  discards: z.array(z.string()).optional(),
+  /** Only for the refresh of a copy. Release 0.1.5 drops this. */
+  discards: discardsField.optional(),
   head: z.object({
     count: z.int().min(1),
     /** From `switching` on, the set cannot be cancelled, unless it is tentative. */
@@ -56,8 +64,10 @@ export const replacedField = z.object({
   abandonedAt: z.record(z.string(), z.int().min(0).max(8e15)).optional(),
   /** The predecessors that the refresh of a copy has replaced. A later refresh may delete their disks. */
   disposable: z.array(z.string()).optional(),
-  /** Those that this refresh deletes. That is due once its services work. Release 0.1.5 drops both fields. */
-  discards: z.object({ ids: z.array(z.string()), isDue: z.boolean() }).optional(),
+  /** Those of them that were admin-only when they were replaced. Only the refresh of an admin deletes them. */
+  adminOnly: z.array(z.string()).optional(),
+  /** Those that this refresh deletes. That is due once its services work. Release 0.1.5 drops these three fields. */
+  discards: discardsField.extend({ isDue: z.boolean() }).optional(),
   /** What `--undo` needs to find the disks of the last predecessor; absent if that had none. */
   last: z.object({
     id: z.string(), node: z.string(), fields,

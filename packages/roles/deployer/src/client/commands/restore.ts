@@ -275,7 +275,7 @@ async function awaitDiscards (context: Context, plan: RestorePlan): Promise<void
     throwIfInterrupted(context.io.stop, hint)
     const status = await withRetries(context, hint, async () => await fetchProgress(context, plan))
     if (status?.restore?.id !== plan.restore.id || status.restore.discarding === undefined) return
-    if (performance.now() > endMs)
+    if (performance.now() > endMs || failingDependents(status) !== '')
       return context.progress.print('warning: the earlier disks are not deleted yet: hivemind volume disks')
     context.progress.step('deleting the disks of earlier refreshes')
   }

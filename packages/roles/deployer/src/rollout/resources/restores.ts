@@ -43,7 +43,10 @@ export function restoreOf (app: string, snapshot: Snapshot): RestoreStatus | und
   return { ...status, ...salvaged.length > 0 && { salvaged }, ...discarding.length > 0 && { discarding } }
 }
 
-/** A refresh has succeeded when the services work with its data. Until then, an older disk may be the last good one. */
+/**
+ * A refresh has succeeded when the services work with its data. Until then, an older disk may be the last good one. A
+ * service that somebody has stopped or removed since the order has nothing left to do, but has not shown that it works.
+ */
 export function planDiscards (
   services: readonly ServicePlan[], { retests }: DependentsPlan, rollout: RolloutState
 ): Planned {
@@ -51,10 +54,12 @@ export function planDiscards (
   if (application?.app.copyOf === undefined || isTrial || isRemoving || snapshot.restoresOf(name).length > 0)
     return { operations: [] }
   const works = services.every(({ isDone }) => isDone) &&
-    [...retests.values()].every(({ state }) => state !== 'testing')
+    [...retests.values()].every(({ state }) => state === 'provisional')
+  const isStarted = (wanted: string): boolean =>
+    services.some(({ service, next }) => service.name === wanted && (next?.wanted ?? 0) > 0)
   const operations = (works ? snapshot.ownedBy(name, GUEST_KINDS.guest) : []).flatMap(row => {
     const replaced = replacedIn(row)
-    if (replaced?.discards?.isDue !== false) return []
+    if (replaced?.discards?.isDue !== false || !replaced.discards.services.every(isStarted)) return []
     const values = { replaced: { ...replaced, discards: { ...replaced.discards, isDue: true } } }
     return patch(row, values, 'its refresh has succeeded, so the disks of earlier ones go', row.changedIndex)
   })

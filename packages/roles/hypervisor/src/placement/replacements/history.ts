@@ -26,11 +26,12 @@ export function withPredecessor (
   const last = { id: old.id, node: old.parent, fields, isAdminOnly: isMarked(old) }
   const isRefresh = discards !== undefined
   const disposable = ids.filter(id => id === old.id ? isRefresh : old.replaced?.disposable?.includes(id))
+  const adminOnly = disposable.filter(id => id === old.id ? isMarked(old) : old.replaced?.adminOnly?.includes(id))
   return {
     ...hasDisks(old) && { last }, ...replaced, ids,
     ...times.length > 0 && { abandonedAt: Object.fromEntries(times) },
-    ...disposable.length > 0 && { disposable },
-    ...isRefresh && discards.length > 0 && { discards: { ids: discards, isDue: false } }
+    ...disposable.length > 0 && { disposable }, ...adminOnly.length > 0 && { adminOnly },
+    ...isRefresh && discards.ids.length > 0 && { discards: { ...discards, isDue: false } }
   }
 }
 

@@ -1,6 +1,6 @@
 /** Goal: of all disks that restores have left, a refresh may delete only those that earlier refreshes have replaced. */
 import {
-  disposableDisk, type GuestRow, isDiscardedBy, isDueForDeletion, type Replaced, volumeDefinition
+  ADMIN_ONLY_MARK, disposableDisk, type GuestRow, isDiscardedBy, isDueForDeletion, type Replaced, volumeDefinition
 } from '@hivemind/contracts'
 import t from 'tap'
 import { withPredecessor } from '../../../src/placement/replacements/history.ts'
@@ -31,8 +31,8 @@ class History {
     const guests = new Map([...this.kept].map(id => [id.toLowerCase(), { kept: reportOf(id) }]))
     const host = { id: 'a', reachable, guests }
     const view = { hosts: new Map([['a', host]]), members: new Map([['a', host]]) } as unknown as PlacementView
-    const old = { ...restoreVm(this.row.id, NAME, this.row.definition), parent: 'a' }
-    const membership = { set: id, at: 1, name: NAME, discards }
+    const old = { ...restoreVm(this.row.id, NAME, this.row.definition), parent: 'a', tags: this.row.tags }
+    const membership = { set: id, at: 1, name: NAME, discards: discards && { ids: discards, services: [] } }
     this.kept.add(old.id).delete(id)
     this.row = rowOf(id, withPredecessor({ set: id, at: 1, ids: [] }, old, { row: rowOf(id), membership }, view, 10))
     return this
@@ -57,6 +57,20 @@ t.test('after 30 refreshes, only the last disk and that of another restore are k
   for (let number = 2; number <= 31; number++) history.refresh(`D${number}`).succeed()
   t.strictSame([...history.kept], ['D0', 'D30'])
   t.strictSame(history.replaced.ids, ['D30', 'D29', 'D0'])
+})
+
+t.test('the disks that refreshes of 0.1.5 have kept have no mark, and stay', async t => {
+  const history = new History()
+  history.row = rowOf('D2', { set: 'old', at: 1, ids: ['D1', 'D0'] })
+  history.kept.add('D0').add('D1')
+  t.strictSame([...history.replace('D3', ['D0', 'D1']).succeed().refresh('D4').succeed().kept], ['D0', 'D1', 'D3'])
+})
+
+t.test('a disposable disk is remembered as admin-only, also after its copy was opened', async t => {
+  const history = new History().refresh('D1')
+  history.row = { ...history.row, tags: ADMIN_ONLY_MARK }
+  const { disposable, adminOnly } = history.refresh('D2').refresh('D3').replaced
+  t.strictSame([disposable, adminOnly], [['D2', 'D1', 'D0'], ['D1']])
 })
 
 t.test('a refresh deletes nothing before it has succeeded, and the next one catches up', async t => {
