@@ -29,7 +29,7 @@ export async function startRegistry (
     child.once('close', () => reject(new Error(said)))
     child.stderr.on('data', chunk => {
       said = (said + String(chunk)).slice(-4_000)
-      const port = /listening on 127\.0\.0\.1:(\d+)\D/.exec(said)?.[1]
+      const port = /listening on \S+:(\d+)\D/.exec(said)?.[1]
       if (port !== undefined) resolve({ port: Number(port), stop: () => child.kill() })
     })
   })
