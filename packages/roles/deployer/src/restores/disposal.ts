@@ -1,18 +1,9 @@
-/** The deployer's part in deleting the disks of earlier refreshes: see `disposal.ts` in `@hivemind/contracts`. Pure. */
+/** Chooses the kept disks that a refresh deletes: see `disposal.ts` in `@hivemind/contracts`. Pure. */
 
-import { type DisposableDisk, disposableDisk, GUEST_KINDS, isDiscardedBy, replacedIn } from '@hivemind/contracts'
-import type { ResourceRow } from '@hivemind/role'
+import { GUEST_KINDS, replacedIn } from '@hivemind/contracts'
+import { disposableDisksOf } from '../rollout/resources/restores.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import type { Selection } from './volumes.ts'
-
-/** The disks that refreshes of this volume have replaced, and that a reachable node could delete now. */
-function disposableDisksOf (row: ResourceRow | undefined, snapshot: Snapshot): DisposableDisk[] {
-  if (row === undefined) return []
-  const nodes = snapshot.view.members.filter(({ reachable }) => reachable)
-  return (replacedIn(row)?.disposable ?? []).flatMap(id => nodes
-    .flatMap(node => disposableDisk(row, Object(snapshot.factOf({ id, parent: node.id })).kept) ?? [])
-    .filter(disk => disk.id === id).slice(0, 1))
-}
 
 interface RefreshTerms {
   /** The disks in the plan that the user has seen; undefined if there was none. */
@@ -36,7 +27,3 @@ export function withDiscards (
   })
   return { ...selection, volumes }
 }
-
-/** The IDs of those that the refresh which has made this volume has yet to delete. */
-export const pendingDiscardsOf = (row: ResourceRow, snapshot: Snapshot): string[] =>
-  disposableDisksOf(row, snapshot).filter(disk => isDiscardedBy(row, disk)).map(({ id }) => id)

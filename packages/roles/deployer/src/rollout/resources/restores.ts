@@ -4,14 +4,13 @@
  * one that had data, and deletes the temporary copies that `app restore --as` makes. Pure.
  */
 import {
-  cancelledReplacement, GUEST_KINDS, hasDisks, isSalvaged, lifeOf, problemCode, type RestoreStatus, replacedIn,
-  restoreStatus, type ServiceSpec, unreadableFact, wipeDisks
+  cancelledReplacement, type DisposableDisk, disposableDisk, GUEST_KINDS, hasDisks, isDiscardedBy, isSalvaged, lifeOf,
+  problemCode, type RestoreStatus, replacedIn, restoreStatus, type ServiceSpec, unreadableFact, wipeDisks
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { supportsProtectedVolumes } from '../../compat.ts'
 import type { Failure } from '../../kinds.ts'
-import { pendingDiscardsOf } from '../../restores/disposal.ts'
 import { type Application, servicesOf } from '../../state/applications.ts'
 import { volumeResource } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
@@ -42,6 +41,19 @@ export function restoreOf (app: string, snapshot: Snapshot): RestoreStatus | und
   }))
   return { ...status, ...salvaged.length > 0 && { salvaged }, ...discarding.length > 0 && { discarding } }
 }
+
+/** The disks that refreshes of this volume have replaced, and that a reachable node could delete now. */
+export function disposableDisksOf (row: ResourceRow | undefined, snapshot: Snapshot): DisposableDisk[] {
+  if (row === undefined) return []
+  const nodes = snapshot.view.members.filter(({ reachable }) => reachable)
+  return (replacedIn(row)?.disposable ?? []).flatMap(id => nodes
+    .flatMap(node => disposableDisk(row, Object(snapshot.factOf({ id, parent: node.id })).kept) ?? [])
+    .filter(disk => disk.id === id).slice(0, 1))
+}
+
+/** The IDs of those that the refresh which has made this volume has yet to delete. */
+const pendingDiscardsOf = (row: ResourceRow, snapshot: Snapshot): string[] =>
+  disposableDisksOf(row, snapshot).filter(disk => isDiscardedBy(row, disk)).map(({ id }) => id)
 
 /**
  * A refresh has succeeded when the services work with its data. Until then, an older disk may be the last good one. A
