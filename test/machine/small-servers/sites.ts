@@ -1,9 +1,9 @@
-/** Fifteen sites, each with a route to a web service that passes requests on to a store with a volume. */
+/** Fifteen sites, each with a route to a web service that reaches a store with a volume. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { until } from '../../support/until.ts'
-import { type } from '../application/shop.ts'
+import { exec, type } from '../application/shop.ts'
 import { type Machine, PATIENCE_MS } from '../harness/machine.ts'
 import type { Part } from '../harness/scenario.ts'
 import { pageOf } from './pages.ts'
@@ -16,7 +16,7 @@ const server = (script: string) => ({ image: 'tiny', command: ['sh', '-c', `trap
 async function deploy (machine: Machine, name: string): Promise<void> {
   const services = {
     web: {
-      ...server('echo P:/page:http://store/page > /httpd.conf; httpd -f -c /httpd.conf -h /etc'),
+      ...server('httpd -f -h /etc'),
       'x-hivemind': { route: `${name}.test`, port: 80 }
     },
     store: { ...server(`echo ${name} > /data/page; httpd -f -h /data`), volumes: ['data:/data'] }
@@ -25,8 +25,14 @@ async function deploy (machine: Machine, name: string): Promise<void> {
   await type(machine, `apply -f ${name}.yaml --yes --wait 15m`)
 }
 
+async function checkSite (machine: Machine, name: string): Promise<boolean> {
+  assert.match(await pageOf(machine, `${name}.test`, '/hosts'), /localhost/)
+  assert.equal(await exec(machine, 'wget -qO- http://store/page', name), name)
+  return true
+}
+
 export async function checkSites (machine: Machine): Promise<void> {
-  for (const name of SITES) assert.equal(await pageOf(machine, `${name}.test`, '/page'), name)
+  for (const name of SITES) await checkSite(machine, name)
 }
 
 export const fillWithSites: Part = async machine => {
@@ -42,6 +48,5 @@ export const fillWithSites: Part = async machine => {
 
 export const reboot: Part = async machine => {
   await machine.reboot()
-  for (const name of SITES)
-    await until(name, async () => await pageOf(machine, `${name}.test`, '/page') === name, PATIENCE_MS)
+  for (const name of SITES) await until(name, async () => await checkSite(machine, name), PATIENCE_MS)
 }
