@@ -8,13 +8,15 @@ import { releaseQuotaRefusals, runRefusals, scopedScaleRefusals } from '../relea
 import { quotaRefusals, withDefaultLimits } from '../releases/scope/quota.ts'
 import { APPLICATIONS_MAX, budgetRefusals, networkShareRefusals } from '../releases/scope/shares.ts'
 import { type DefinedVolume, diskRefusals, newVolumeRefusals, scaleDiskRefusals } from '../releases/space/fit.ts'
-import { memoryRefusals } from '../releases/space/memory.ts'
+import { memoryRefusals, overlapRefusals } from '../releases/space/memory.ts'
+import { stopsToUpdate } from '../rollout/services/volumes.ts'
+import { servicesOf } from '../state/applications.ts'
 import type { ScaledService } from '../state/history.ts'
 import { volumeName } from '../state/names.ts'
 import { namesIn, setsIn } from '../state/variable-sets.ts'
 import {
-  asRunning, type Change, type ChangeWith, type Filling, fillingOf, growingServices, type ProposedRestore,
-  runningCounts, type Service, writesRelease
+  asRunning, type Change, type ChangeWith, type Filling, fillingOf, growingServices, isOnlyShadow,
+  type ProposedRestore, runningCounts, type Service, writesRelease
 } from './change.ts'
 import { refuse } from './check.ts'
 
@@ -76,8 +78,20 @@ function servicesWithDisks ({ app, before, snapshot }: Change): Service[] {
   return before.services.map(one => one.isStopped ? { ...one, replicas: left.get(one.name)?.length ?? 0 } : one)
 }
 
-export const statedMemory = ({ app, before, after, snapshot }: Change): Consequence[] =>
-  refuse(memoryRefusals(app, asRunning(before), asRunning(after), snapshot))
+export function statedMemory (change: Change): Consequence[] {
+  const { app, before, after, snapshot } = change
+  const refusals = memoryRefusals(app, asRunning(before), asRunning(after), snapshot)
+  return refuse(refusals.length > 0 ? refusals : overlapRefusals(app, overlappingUpdates(change), snapshot))
+}
+
+/** The running services that get a new revision without stopping first. */
+function overlappingUpdates (change: Change): Service[] {
+  const { application, after } = change
+  if (application === undefined || isOnlyShadow(change)) return []
+  const serving = servicesOf(application, application.app.serving)
+  return asRunning(after).filter(({ name, spec, keeps }) => keeps === undefined && !spec.job &&
+    serving.some(old => old.name === name && !stopsToUpdate(old.spec, spec)))
+}
 
 export function releaseLimits (change: ChangeWith<'release'>): Consequence[] {
   const { app, after, release, inventory, snapshot, caller } = change

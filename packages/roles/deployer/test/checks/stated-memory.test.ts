@@ -1,10 +1,12 @@
 /** Which limits of memory are refused beforehand, on two nodes of 1 GiB. */
+import type { ResourceRow } from '@hivemind/role'
 import t from 'tap'
 import { ADMIN, type Services } from '../deployer.ts'
-import { OWN, offerMemory, upgraded } from './states.ts'
+import { MOUNT, OWN, offerMemory, upgraded } from './states.ts'
 
 const limited = (memoryMiB: number, replicas = 1, more = {}) => ({ container: { memoryMiB }, replicas, ...more })
 const neighbour = (fields: object = {}) => ({ wanted: 'running', ready: true, memoryMiB: 600, replica: {}, ...fields })
+const onFirstNode = (row: ResourceRow): ResourceRow => row.kind === 'vm' ? { ...row, parent: 'a' } : row
 const THREE = { web: limited(500, 3) }
 
 /** The guest is on the first node. */
@@ -28,11 +30,30 @@ for (const [title, services, refusal, guest, isOwn] of CASES) {
     const deployer = upgraded()
     offerMemory(deployer, 1_024, ['a', 'b'])
     if (guest !== undefined) deployer.put('vm', 'other', { ...guest }, isOwn ? OWN : {})
-    const resources = deployer.role.resources.map(row => row.kind === 'vm' ? { ...row, parent: 'a' } : row)
-    deployer.role.apply({ resources })
+    deployer.role.apply({ resources: deployer.role.resources.map(onFirstNode) })
     const { refusals } = await deployer.plan(services, ADMIN)
     const found = refusals.filter(text => text.includes('of memory'))
     t.equal(found.length, refusal === null ? 0 : 1, 'refusals', { found })
     if (refusal !== null) t.match(found[0], refusal)
+  })
+}
+
+const UPDATES: ReadonlyArray<readonly [string, before: object, after: object, isRefused: boolean]> = [
+  ['an update needs room beside its old replicas', {}, { image: 'v2' }, true],
+  ['smaller replicas may have it', {}, { container: { memoryMiB: 424 } }, false],
+  ['an unchanged service needs none', {}, {}, false],
+  ['nor does one that stops first', MOUNT, { ...MOUNT, image: 'v2' }, false]
+]
+
+for (const [title, before, after, isRefused] of UPDATES) {
+  t.test(title, async t => {
+    const deployer = upgraded()
+    offerMemory(deployer, 1_024, ['a'])
+    await deployer.deploy({ web: limited(600, 1, before) }, ADMIN)
+    deployer.put('vm', 'shop.web.1.1', neighbour(), { ...OWN, 'hivemind-service': 'web' })
+    deployer.role.apply({ resources: deployer.role.resources.map(onFirstNode) })
+    const { refusals } = await deployer.plan({ web: limited(600, 1, after) }, ADMIN)
+    const refusal = /^web needs 600.0 MiB of memory while its old replicas still serve, but a has 424.0 MiB .*app stop/
+    t.match(refusals.filter(text => text.includes('of memory')), isRefused ? [refusal] : { length: 0 })
   })
 }

@@ -53,7 +53,7 @@ export interface MemoryUser {
   /** Its limit, or its estimate. */
   readonly memoryMiB: number
   readonly run?: number
-  readonly replica?: Pick<ReplicaFields, 'sharesMemory' | 'inheritedMiB' | 'isFailover'> | undefined
+  readonly replica?: Pick<ReplicaFields, 'sharesMemory' | 'inheritedMiB' | 'isFailover' | 'isReturning'> | undefined
 }
 
 /** The fields of a node's fact about that guest. */
@@ -76,6 +76,13 @@ type Definition = Readonly<Record<string, unknown>>
 export const memoryOfDefinition = (definition: Definition, fact: unknown): Memory => memoryOf(
   { ...definition, memoryMiB: Number(definition['memoryMiB'] ?? REPLICA_DEFAULTS.memoryMiB) },
   memoryFact.safeParse(fact).data)
+
+/**
+ * What a guest needs to get a node. A returning replica needs only what its predecessor has left, or the margin if
+ * that is unknown. Otherwise a full node would never take a small database back, after a stop, an update or a restore.
+ */
+export const memoryToEnter = (counted: Memory, replica: MemoryUser['replica']): Memory =>
+  replica?.isReturning === true ? { ...counted, measuredMiB: counted.settledMiB } : counted
 
 /** What a new replica of a service counts as. */
 export const memoryOfSpec = (spec: ServiceSpec, inheritedMiB?: number): Memory =>

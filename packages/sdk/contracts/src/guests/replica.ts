@@ -71,6 +71,8 @@ export const replicaFields = z.object({
   inheritedMiB: z.int().min(0).optional(),
   /** It takes the place of a replica whose node was lost. */
   isFailover: z.literal(true).optional(),
+  /** Without a limit: its service has served before, and is down until this replica starts. */
+  isReturning: z.literal(true).optional(),
   /** On each node, the replicas of one group share disks. Without a group, a replica has its own disk. */
   diskGroup: z.string().min(1).max(160).optional(),
   /** Its volumes let it run beside its predecessor, so its node needs memory for both. */
@@ -85,7 +87,8 @@ export type ReplicaFields = z.output<typeof replicaFields>
 type Definition = Readonly<Record<string, unknown>>
 
 export interface ReplicaOrder extends Pick<ReplicaFields,
-  'application' | 'service' | 'revision' | 'isClone' | 'after' | 'reservedNames' | 'inheritedMiB' | 'isFailover'> {
+  'application' | 'service' | 'revision' | 'isClone' | 'after' | 'reservedNames' | 'inheritedMiB' | 'isFailover' |
+  'isReturning'> {
   readonly spec: ServiceSpec
   readonly diskGroup?: string | undefined
   /** The size with which its disk begins, if the spec has none. */
@@ -127,6 +130,7 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
     names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
     runtime, appArmor, sharesMemory, diskGroup, concurrent, after, reservedNames,
     inheritedMiB: sharesMemory && order.inheritedMiB, isFailover: order.isFailover,
+    isReturning: sharesMemory && order.isReturning,
     ...order.run && { names: [], attachHash: order.run.attachHash }
   }
   return withoutUndefined({

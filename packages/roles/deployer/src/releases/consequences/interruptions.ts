@@ -5,9 +5,9 @@ import { listed, someOf } from '../../lists.ts'
 import { Clock } from '../../rollout/model/clock.ts'
 import { RolloutState } from '../../rollout/model/rollout-state.ts'
 import { missingMembers } from '../../rollout/services/turns.ts'
-import { stopsForVolumes } from '../../rollout/services/volumes.ts'
+import { stopsToUpdate } from '../../rollout/services/volumes.ts'
 import {
-  type Application, inStartOrder, type NamedSpec, predecessorsOf, type ServiceVersion, servicesOf, sharesNetwork
+  type Application, inStartOrder, type NamedSpec, predecessorsOf, type ServiceVersion, servicesOf
 } from '../../state/applications.ts'
 import type { ScaledService } from '../../state/history.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
@@ -61,8 +61,7 @@ export function updateInterruptions (
   const updates = after.filter(runs).flatMap(one => {
     const replaced = predecessorsOf(one.name, present, after)
       .filter(old => runs(old) && old.number !== one.keeps && (old.name === one.name || shareVolume(old, one)))
-    const stopsFirst =
-      replaced.some(({ spec }) => stopsForVolumes(spec, one.spec) || [spec, one.spec].some(sharesNetwork))
+    const stopsFirst = replaced.some(({ spec }) => stopsToUpdate(spec, one.spec))
     return replaced.length === 0 ? [] : { ...one, stopsFirst }
   })
   const pauses = updates.filter(({ stopsFirst }) => stopsFirst).map(({ name }) => [

@@ -21,12 +21,23 @@ const countOf = ({ spec, replicas }: ScaledService): number => spec.runtime?.glo
 const isStated = (service: ScaledService): boolean =>
   limitMiBOf(service) * service.replicas > 0 && service.spec.pool === undefined && service.spec.schedule === undefined
 
+const servesWithLimit = ({ definition }: ResourceRow): boolean =>
+  (definition['replica'] as ReplicaFields).sharesMemory !== true && definition['ready'] === true
+
 /** The replicas of a rollout that is underway, jobs and runs give their memory back soon. */
-function keepsLimit ({ tags, definition }: ResourceRow, app: string): boolean {
-  const replica = definition['replica'] as ReplicaFields | undefined
-  if (replica === undefined) return true
-  return replica.sharesMemory !== true && definition['ready'] === true && originalOf(tags[TAGS.app] ?? '') !== app
-}
+const keepsLimit = (row: ResourceRow, app: string): boolean =>
+  row.definition['replica'] === undefined || (servesWithLimit(row) && originalOf(row.tags[TAGS.app] ?? '') !== app)
+
+/** @param counts - chooses the guests whose limits are taken */
+const roomMiBOn = ({ id }: MemberRow, counts: (guest: ResourceRow) => boolean, snapshot: Snapshot): number =>
+  Math.max(0, snapshot.freeMemoryOf(id, counts)?.estimatedMiB ?? Infinity)
+
+const needOf = (service: ScaledService): string =>
+  `${service.name} needs ${countOf(service) > 1 ? `${countOf(service)} times ` : ''}${sizeText(limitMiBOf(service))} ` +
+  'of memory'
+
+const fitsOn = (service: ScaledService, roomsMiB: readonly number[]): boolean =>
+  sum(roomsMiB.map(mib => Math.floor(mib / limitMiBOf(service)))) >= countOf(service)
 
 /** @param before, after - the services with the numbers of replicas that run */
 export function memoryRefusals (
@@ -35,20 +46,32 @@ export function memoryRefusals (
   const stated = after.filter(isStated)
   const grown = stated.filter(one => !before.some(old =>
     old.name === one.name && limitMiBOf(old) >= limitMiBOf(one) && old.replicas >= one.replicas))
-  const roomMiBOf = ({ id }: MemberRow): number =>
-    Math.max(0, snapshot.freeMemoryOf(id, row => keepsLimit(row, app))?.estimatedMiB ?? Infinity)
+  const roomMiBOf = (node: MemberRow): number => roomMiBOn(node, row => keepsLimit(row, app), snapshot)
   const refusal = (need: string, nodes: readonly MemberRow[]): string[] => nodes.length === 0
     ? []
     : [`${need}, but ${someOf(nodes.map(node => `${node.name} has ${sizeText(roomMiBOf(node))}`))} beside the limits ` +
       "of other guests. Lower mem_limit, add a node, or lower the hypervisor's setting reservedMiB"]
 
   for (const service of grown) {
-    const [limitMiB, count, nodes] = [limitMiBOf(service), countOf(service), nodesOf([service], snapshot)]
-    if (sum(nodes.map(node => Math.floor(roomMiBOf(node) / limitMiB))) >= count) continue
-    return refusal(`${service.name} needs ${count > 1 ? `${count} times ` : ''}${sizeText(limitMiB)} of memory`, nodes)
+    const nodes = nodesOf([service], snapshot)
+    if (!fitsOn(service, nodes.map(roomMiBOf))) return refusal(needOf(service), nodes)
   }
   const lasting = stated.filter(({ spec }) => !spec.job)
   const [totalMiB, nodes] = [sum(lasting.map(one => limitMiBOf(one) * countOf(one))), nodesOf(lasting, snapshot)]
   const fits = !lasting.some(one => grown.includes(one)) || totalMiB <= sum(nodes.map(roomMiBOf))
   return fits ? [] : refusal(`its services need ${sizeText(totalMiB)} of memory`, nodes)
+}
+
+/** @param updated - the services whose new replicas all start while the old ones still serve */
+export function overlapRefusals (app: string, updated: readonly ScaledService[], snapshot: Snapshot): readonly string[] {
+  return updated.filter(isStated).flatMap(service => {
+    const nodes = nodesOf([service], snapshot)
+    const counts = (row: ResourceRow): boolean => keepsLimit(row, app) ||
+      (row.tags[TAGS.app] === app && row.tags[TAGS.service] === service.name && servesWithLimit(row))
+    const rooms = nodes.map(node => roomMiBOn(node, counts, snapshot))
+    if (nodes.length === 0 || fitsOn(service, rooms)) return []
+    const left = someOf(nodes.map(({ name }, index) => `${name} has ${sizeText(rooms[index] ?? 0)}`))
+    return `${needOf(service)} while its old replicas still serve, but ${left} beside the limits. Add memory or a ` +
+      `node, or accept a pause: begin with hivemind app stop ${app}, apply with --no-start, and start it again`
+  })
 }

@@ -12,6 +12,7 @@ import { type Cause, create, type Operation } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { offersOf } from './offers.ts'
 import { namesReservedBy } from './reserved-names.ts'
+import { stopsFirst } from './volumes.ts'
 
 export interface NewReplica {
   readonly name: string
@@ -45,18 +46,24 @@ export function missingPrerequisite (version: ServiceVersion, rollout: RolloutSt
   return ''
 }
 
+/** Whether a service has served before, and is down until its new replicas start. */
+const isReturning = (version: ServiceVersion, { isTrial, fallback, starting }: RolloutState): boolean =>
+  (!isTrial || fallback.has(version.name)) && (stopsFirst(version) || starting.has(version.name))
+
 export function createReplica (version: ServiceVersion, replica: NewReplica, rollout: RolloutState): Operation {
   const { name, isStarted, reason, machine, hint, hostname, cause, isFailover, run } = replica
   const after = isLegacySpec(version.spec) ? [] : awaitedBy(version, rollout)
   const { revision, secret, images } = version
   const spec = withAliasResources(rollout.name, version)
   const diskGroup = diskGroupOf(rollout.name, spec, rollout.application)
+  const isMeasured = supportsMeasuredMemory(rollout.snapshot.view)
   const prepared = replicaDefinition({
     application: rollout.name, service: version.name, revision, spec, secret, hostname,
     diskGroup: supportsSharedDisks(rollout.snapshot.view) ? diskGroup : undefined,
     firstDiskMiB: firstDiskMiB(spec, rollout.snapshot),
     inheritedMiB: run ? undefined : rollout.snapshot.servicePeakMiB(rollout.name, version.name),
-    isFailover: (isFailover && supportsMeasuredMemory(rollout.snapshot.view)) || undefined,
+    isFailover: (isMeasured && isFailover) || undefined,
+    isReturning: (isMeasured && !run && isReturning(version, rollout)) || undefined,
     networks: networksOf(rollout.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
     volumeName: volume => volumeName(rollout.name, volume), services: run ? [] : offersOf(version, rollout), run,

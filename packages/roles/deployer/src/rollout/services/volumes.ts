@@ -33,6 +33,10 @@ export const stopsFirst = (version: ServiceVersion | undefined): boolean =>
 export const stopsForVolumes = (before: ServiceSpec, after: ServiceSpec): boolean =>
   writesAlone(before) || writesAlone(after) || needsConversion(before, after)
 
+/** Whether its volumes or a shared network make a service stop before it starts again. */
+export const stopsToUpdate = (before: ServiceSpec, after: ServiceSpec): boolean =>
+  stopsForVolumes(before, after) || [before, after].some(sharesNetwork)
+
 export function writersOf (replicas: readonly Replica[], rollout: RolloutState): Writers {
   const uses = replicas.filter(({ isPinned, isJob }) => isPinned && !isJob)
     .flatMap(replica => writtenBy(rollout.versionOf(replica.revision), rollout).map(volume => ({ volume, replica })))

@@ -26,7 +26,7 @@ import { groupOf, leaderOf, namespaceOf } from '../cluster/groups.ts'
 import { withRealSize } from '../cluster/nodes.ts'
 import { isGlobal } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
-import { memoryRefusals, neededMemory } from './memory.ts'
+import { memoryRefusals, memoryToPlace } from './memory.ts'
 import { CPU_LOAD_MAX, cpuLoadWith, diskMiB, freeDisk, type NodeCapacity, sizeText } from './scoring.ts'
 
 /** Check the state, tags, driver, features, memory, CPUs and storage of a node. */
@@ -167,7 +167,7 @@ export function groupRefusals (
     if (home !== undefined && home !== node) return [`${anchor?.name} is on ${view.hosts.get(home)?.name ?? home}`]
   }
   const isFirst = ![vm, ...others].some(isPlaced)
-  const memoryOf = (one: Vm): Memory => isVolume(one) ? NO_MEMORY : neededMemory(one, view.hosts)
+  const memoryOf = (one: Vm): Memory => isVolume(one) ? NO_MEMORY : memoryToPlace(one, view.hosts)
   let left = capacityAfter(capacity, vm, memoryOf(vm))
   for (const other of others.map(declared)) {
     const needsRoom = isPlaced(other) || isVolume(other) || (isFirst && isWaitingPartner(other, vm))

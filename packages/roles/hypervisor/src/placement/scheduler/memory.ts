@@ -1,5 +1,5 @@
 /** Applies the count of memory in `@hivemind/contracts` to guests and nodes, and explains its refusals. Pure. */
-import { fitsMemory, type Memory, memoryOf } from '@hivemind/contracts'
+import { fitsMemory, type Memory, memoryOf, memoryToEnter } from '@hivemind/contracts'
 import { factName, type HypervisorFact } from '../../shared/facts.ts'
 import { declared, type Vm } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
@@ -11,6 +11,9 @@ const PENALTY = 400
 /** A guest that moves takes the report of its present node along. */
 export const neededMemory = (vm: Vm, hosts: PlacementView['hosts']): Memory =>
   memoryOf(declared(vm), hosts.get(vm.parent)?.guests.get(factName(vm.id)))
+
+export const memoryToPlace = (vm: Vm, hosts: PlacementView['hosts']): Memory =>
+  memoryToEnter(neededMemory(vm, hosts), vm.replica)
 
 /** The numbers are those of the measured count, which is the estimated one on a node that measures nothing. */
 export function memoryRefusals (vm: Vm, needed: Memory, free: Memory, offer: HypervisorFact | null): readonly string[] {

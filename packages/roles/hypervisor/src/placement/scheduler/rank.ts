@@ -17,7 +17,7 @@ import type { Host, PlacementView } from '../view.ts'
 import { Connectivity } from './connectivity.ts'
 import { architectureRefusals, canUseImage, groupRefusals, networkRefusals, refusalsOf } from './feasibility.ts'
 import { withFloor } from './floor.ts'
-import { neededMemory, withMeasuredUse } from './memory.ts'
+import { memoryToPlace, neededMemory, withMeasuredUse } from './memory.ts'
 import { cpusOf, diskMiB, type NodeCapacity, type Scorer, scoreNode } from './scoring.ts'
 import { moveRefusals } from './transfers.ts'
 
@@ -220,7 +220,7 @@ export class ClusterCapacity {
   /** All nodes for a guest, the best one first. */
   rank (vm: Vm): readonly RankedNode[] {
     const grown = declared(withRealSize(vm, this.#hosts))
-    const memory = neededMemory(vm, this.#hosts)
+    const memory = memoryToPlace(vm, this.#hosts)
     return [...this.#hosts.values()].map(host => this.#rankHost(grown, memory, host)).sort((one, other) =>
       (other.score ?? -Infinity) - (one.score ?? -Infinity) || (one.name < other.name ? -1 : 1))
   }

@@ -1,0 +1,79 @@
+/**
+ * Goal: a node that has less than 128 MiB left takes back the small services that it had, and no new one. Method: a
+ * real agent, whose reserve leaves it 350 MiB for guests, of which a limit takes 260.
+ *
+ * Roles: deployer, hypervisor.
+ */
+import { writeFileSync } from 'node:fs'
+import { totalmem } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { importTools } from '../guests/own-disk.ts'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { expectOk, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+
+const skip = appsUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup)
+t.teardown(() => cleanup.run())
+
+const IDLE = {
+  image: 'tools', network_mode: 'none', storage_opt: { size: '32M' }, stop_signal: 'SIGKILL',
+  command: ['sh', '-c', 'sleep 3600']
+}
+const database = (version: number): object => ({
+  services: { db: { ...IDLE, environment: { VERSION: version }, volumes: ['data:/data'] } },
+  volumes: { data: { 'x-hivemind': { size: '64M' } } }
+})
+
+function save (name: string, project: object): string {
+  const file = join(cluster.fleet.directory, `${name}.yaml`)
+  writeFileSync(file, JSON.stringify({ name, ...project }))
+  return file
+}
+
+const apply = async (name: string, project: object) => await cluster.apply(save(name, project), ['--yes'])
+
+t.before(async () => {
+  await cluster.fleet.init('a')
+  const reservedMiB = Math.floor(totalmem() / 2 ** 20) - 350
+  await cluster.hivemind('role', 'enable', 'hypervisor', '--set', `reservedMiB=${reservedMiB}`)
+  await importTools(cluster)
+  expectOk(await apply('shop', database(1)))
+  expectOk(await apply('blog', { services: { web: IDLE } }))
+  expectOk(await apply('bank', { services: { large: { ...IDLE, mem_limit: '260m' } } }))
+})
+
+t.test('a service with a volume is updated', async t => {
+  t.hasStrict((await apply('shop', database(2))).rollout, { outcome: 'serving', release: 2 })
+})
+
+t.test('a stopped service starts again', async t => {
+  await cluster.hivemind('app', 'stop', 'blog', '--yes')
+  await t.resolves(cluster.hivemind('app', 'start', 'blog', '--wait', '2m'))
+})
+
+t.test('a new service with a volume still needs 128 MiB', async t => {
+  await cluster.hivemind('apply', '-f', save('wiki', database(1)), '--yes', '--detach')
+  const note = await until('its refusal', async () =>
+    (await cluster.status('wiki')).replicas.find(({ note }) => note.includes('of memory are free'))?.note)
+  t.match(note, /128.0 MiB needed/)
+})
+
+t.test('an update that has no room beside its old replica is refused, with advice that works', async t => {
+  const file = save('bank', { services: { large: { ...IDLE, mem_limit: '250m' } } })
+  t.match(await cluster.run(['apply', '-f', file, '--yes']), { code: 6, stderr: /old replicas.*app stop bank/s })
+  await cluster.hivemind('app', 'stop', 'bank', '--yes')
+  await cluster.hivemind('app', 'remove', 'wiki', '--yes')
+  await cluster.hivemind('apply', '-f', file, '--yes', '--no-start')
+  await cluster.hivemind('app', 'start', 'bank', '--wait', '2m')
+  t.hasStrict((await cluster.status('bank')).replicas, [{ memoryLimit: '250.0 MiB' }])
+})
