@@ -92,6 +92,10 @@ const OUTWARD = /^warning: these links point outside the copy, .*: away -> \/etc
 t.test('a tree differs after its way in and out only by the ACLs and attributes that were named', async t => {
   runSystem('sh', '-ec', FILL, `${home}/tree`)
   expectOk(await copy(`${home}/db`, 'web:/files/payroll'))
+  mkdirSync(`${home}/payroll`)
+  t.match(await copy(`${home}/payroll`, 'web:/files/payroll'), {
+    code: 0, stderr: /warning: .* the copy is in \/files\/payroll\/payroll\. /
+  })
   t.match(await copy('--delete', `${home}/tree/.`, 'web:/files'), { code: 0, stderr: DROPPED })
   t.match(await copy('web:/files', `${home}/back`), { code: 0, stderr: OUTWARD })
   const differences = (options: string): string[] =>
@@ -107,7 +111,13 @@ t.test('--delete is refused wherever it could destroy more than was meant', asyn
   mkdirSync(`${home}/empty/lost+found`)
   t.match(await app('cp', '--delete', `${home}/db/.`, 'web:/db'), { code: 2, stderr: /needs --archive/ })
   t.match(await copy('--delete', 'web:/db/.', `${home}/tree`), { code: 2, stderr: /only into a service/ })
-  t.match(await copy('--delete', `${home}/empty/.`, 'web:/db'), { code: 1, stderr: /has no files/ })
+  t.match(await copy('--delete', `${home}/empty/.`, 'web:/db'), {
+    code: 1, stderr: /has no files, so --delete would delete everything\n +state +nothing was changed/
+  })
+  t.match(await copy(`${home}/missing`, 'web:/db'), { code: 1, stderr: /state +nothing was changed/ })
+  t.match(await copy('--delete', `${home}/db/`, 'web:/files/db'), {
+    code: 2, stderr: `: hivemind app cp shop ${home}/db/. web:/files/db --archive --delete\n`
+  })
   expectOk(await app('start', '--wait', '2m'))
   t.match(await copy('--delete', `${home}/db/.`, 'web:/files'), { code: 6, stderr: /hivemind app stop shop web/ })
   expectOk(await app('stop', 'web', '--wait', '2m'))

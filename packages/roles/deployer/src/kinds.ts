@@ -161,6 +161,9 @@ export type OneOff = z.output<typeof oneOff>
 const time = (about: string): z.ZodInt => z.int().min(0).max(8e15).describe(`${about}, in milliseconds since 1970.`)
 const note = z.string().max(REASON_MAX)
 
+/** The record of a copy keeps this many characters of the path of its source. */
+export const SOURCE_PATH_MAX = 255
+
 /** One time of a schedule, or one order of `app run` or `app trigger`. */
 export const RUN = defineKind('hivemind-run', {
   app,
@@ -172,9 +175,11 @@ export const RUN = defineKind('hivemind-run', {
   oneOff: oneOff.optional()
     .describe('Unless it is a scheduled job: its revision, its program, and the paths of volumes that it only reads.'),
   copy: z.object({
-    path: z.string(), source: z.string().optional(), volumes: z.array(z.string()), isAccepted: z.boolean().optional()
+    path: z.string(), source: z.string().optional(), volumes: z.array(z.string()), isAccepted: z.boolean().optional(),
+    sourcePath: z.string().optional(), deletes: z.boolean().optional()
   }).optional()
-    .describe('For `app cp`: its path, a hash of its source, its volumes, and whether a forced start has accepted it.'),
+    .describe('For `app cp`: its path, its source and a hash of that, its volumes, whether it deletes, and whether ' +
+      'a forced start has accepted it.'),
   attachHash: z.string().optional().describe('SHA-256 of the key of its client; absent if it is detached.'),
   state: z.enum(RUN_STATES).describe('How far it is.'),
   guest: z.object({ vm: z.string(), on: z.string(), node: z.string() }).optional()

@@ -8,7 +8,7 @@ import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { Header, type HeaderData } from 'tar'
 import { modeWithoutAcl } from '../src/copy/attributes.ts'
-import { expectFilledFolder, receiveFiles, sendFiles, localTree as tree } from '../src/copy/index.ts'
+import { expectFilledFolder, nameOfCopy, receiveFiles, sendFiles, localTree as tree } from '../src/copy/index.ts'
 import { escapePath, onDisk, pathFrom, unescapePath } from '../src/copy/names.ts'
 import type { ReceiveOptions } from '../src/copy/receiver.ts'
 
@@ -128,6 +128,25 @@ t.test('what a file loses is named', async t => {
   const { dropped } = await receive(archive, `${home}/to`)
   t.strictSame(dropped, { count: 2, first: ['program (setuid bit)', 'shared (ACL)'] })
   t.equal(lstatSync(`${home}/to/shared`).mode & 0o777, 0o600)
+})
+
+t.test('a symbolic link with two names is named as split', async t => {
+  const home = t.testdir({ from: { first: t.fixture('symlink', 'away'), single: t.fixture('symlink', 'away') } })
+  execFileSync('ln', ['-P', `${home}/from/first`, `${home}/from/second`])
+  const { dropped } = await receive(send(`${home}/from`), `${home}/to`)
+  t.strictSame(dropped, { count: 1, first: ['second (hard link)'] })
+  t.equal(contentOf(`${home}/to`), 'first->away second->away single->away')
+})
+
+t.test('a folder that lands in a folder of its own name is reported', async t => {
+  const home = t.testdir({ db: { file: 'F' }, to: { file: {} } })
+  const nestedAt = async (source: string, destination: string) =>
+    (await receive(send(`${home}/${source}`), `${home}/${destination}`, { name: nameOfCopy(source) })).nestedAt
+  t.equal(await nestedAt('db/', 'to/db'), undefined, 'the first copy creates the folder')
+  t.equal(await nestedAt('db/', 'to/db/'), `${home}/to/db/db`)
+  t.equal(contentOf(`${home}/to/db`), 'db/file=F db/ file=F')
+  for (const [source, destination] of [['db', 'to'], ['db/.', 'to/db/.'], ['db/file', 'to/file']] as const)
+    t.equal(await nestedAt(source, destination), undefined, source)
 })
 
 t.test('a copy names what it leaves behind only if it overwrites something', async t => {

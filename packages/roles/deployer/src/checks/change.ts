@@ -126,8 +126,6 @@ export const fillingOf = ({ restore, release }: Change): Filling | undefined => 
 export interface ProposedRun {
   readonly record: Run
   readonly service: ServiceVersion
-  /** Whether it is the container of `app cp --delete`. */
-  readonly deletes?: boolean | undefined
 }
 
 /** A change that has one of the optional parts. */

@@ -1,5 +1,6 @@
 /** Checks whether a change deletes data, ends its protection, or lets a service run on the wrong data. Pure. */
 
+import { shellWord } from '@hivemind/base'
 import { type Consequence, GUEST_KINDS, isAtOrBelow, isOpenRun, replacedIn } from '@hivemind/contracts'
 import { snapshotsProblem } from '../compat.ts'
 import { listed, someOf } from '../lists.ts'
@@ -59,14 +60,16 @@ export function incompleteFileCopies (change: Change): Consequence[] {
   return refuse(copies.map(run => {
     const found = describeCopy(run)
     if (origin !== 'start') return `${found}, and ${release ? 'this release' : 'this'} would start a service on its volume`
-    return `${found}: ${isOpenRun(run) ? 'wait for it' : 'repeat it from the same source'}, or add --force to start anyway`
+    const source = run.copy?.sourcePath === undefined ? 'the same source' : shellWord(run.copy.sourcePath)
+    const repair = `repeat it from ${source}, replace its folder with app cp --archive --delete`
+    return `${found}: ${isOpenRun(run) ? 'wait for it' : repair}, or add --force to start anyway`
   }))
 }
 
 /** The node checks this again before it deletes, and there also the containers of others count. */
 export function deletionInUse ({ app, application, run, snapshot }: ChangeWith<'run'>): Consequence[] {
-  const { record: { copy }, service, deletes } = run
-  const volume = deletes && copy ? innermostVolumeAt(copy.path, service.spec) : undefined
+  const { record: { copy }, service } = run
+  const volume = copy?.deletes ? innermostVolumeAt(copy.path, service.spec) : undefined
   if (application === undefined || volume === undefined) return []
   const running = new Set(snapshot.replicasOf(app).filter(one => !isDown(one)).map(one => one.service))
   const users = presentServices(application)

@@ -12,8 +12,9 @@ interface FinishedCopy extends Copied, Readonly<Record<'app' | 'replica' | 'sour
 
 const LEFT_BEHIND = 'this has overwritten files, but others that the source lacks are still there, and a database ' +
   'may read them as its own'
+const UNNEST = 'To fill the destination itself, delete that folder, and end the source with "/."'
 const REMEDIES = {
-  in: 'To delete them, stop the service, and copy with --archive --delete',
+  in: 'To delete them, stop the service, and copy FOLDER/. with --archive --delete',
   out: 'Delete them, or copy into a new folder'
 }
 
@@ -25,8 +26,9 @@ function listed (text: string, sample: Sample | undefined): string[] {
 }
 
 export function showCopied ({ output, progress }: Context, item: FinishedCopy): ExitCode {
-  const { files, bytes, direction, replica, source, leftOut, leftOutCount, deleted } = item
+  const { files, bytes, direction, replica, source, leftOut, leftOutCount, deleted, nestedAt } = item
   const warnings = [
+    ...nestedAt === undefined ? [] : [printable(`the destination exists, so the copy is in ${nestedAt}. ${UNNEST}`)],
     ...listed('the copy lacks what is named in parentheses', item.dropped),
     ...listed('these links point outside the copy, so whatever you write to them goes there', item.outwardLinks),
     ...listed(`${LEFT_BEHIND}. ${REMEDIES[direction]}`, item.leftBehind)

@@ -1,7 +1,12 @@
 /** Looks at the source of `app cp` on this machine, for the mistakes that people make when they move data in. */
 import { hash } from 'node:crypto'
 import { lstatSync, readdirSync, type Stats, statSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join, posix, resolve } from 'node:path'
+import { hivemind, shellLine } from '@hivemind/base'
+import { usageError } from '@hivemind/command'
+import { printable } from '@hivemind/command/output'
+import { nameOfCopy } from '@hivemind/system/copy'
+import { SOURCE_PATH_MAX } from '../kinds.ts'
 import { listed } from '../lists.ts'
 
 /** A writer goes on while the files are listed. A time beyond this margin comes from a wrong clock. */
@@ -16,7 +21,30 @@ export interface FinishedCopy {
   readonly callerUid: number | undefined
 }
 
-/** The log gets only a hash of the path, which is enough to recognise a repeated copy. */
+/**
+ * By the rule of `docker cp`, the first copy of a folder creates the destination, and the second goes into it. With
+ * `--delete`, the stale first copy would then pass for an exact one.
+ *
+ * @throws {HivemindError} HIVE_CLI_USAGE unless only the content of the source is copied
+ */
+export function expectOneTarget (
+  app: string, { service, source, destination }: Readonly<Record<'service' | 'source' | 'destination', string>>
+): void {
+  const name = nameOfCopy(source)
+  if (name === '.') return
+  const content = `${source.replace(/\/$/, '')}/.`
+  const commandFor = (folder: string): string =>
+    shellLine(hivemind`app cp ${app} ${content} ${`${service}:${folder}`} --archive --delete`)
+  const namesake = posix.basename(destination) === name ? destination : posix.join(destination, name)
+  const whole = `  To make all of ${destination} equal to it: ${commandFor(destination)}`
+  throw usageError('--delete needs a source that ends with "/.", so that a repeated copy goes to the same folder',
+    `To make ${namesake} equal to the source: ${commandFor(namesake)}${namesake === destination ? '' : whole}`)
+}
+
+/** The path for the message about a broken copy. */
+export const showSource = (path: string): string => printable(resolve(path)).slice(0, SOURCE_PATH_MAX).toWellFormed()
+
+/** A repeated copy is recognised by a hash of its path. */
 export const identifySource = (path: string, followsLink: boolean) => ({
   source: hash('sha256', resolve(path)).slice(0, 16),
   isFolder: (followsLink ? statSync : lstatSync)(path).isDirectory()

@@ -3,6 +3,7 @@
 import { applicationName } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, type RoleState, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
+import { SOURCE_PATH_MAX } from '../kinds.ts'
 import type { OrderContext } from '../orders/order.ts'
 import type { OrderQueue } from '../orders/queue.ts'
 import { cancelRun, orderCopy, orderRun, triggerJob } from '../orders/runs.ts'
@@ -28,7 +29,7 @@ const runRequest = target.extend({
 })
 const copyOrder = target.extend({
   path: word.min(1).max(1_024), arrivesAs: word.max(255).optional(), source: word.max(64).optional(),
-  isFolder: z.boolean().optional(), deletes: z.boolean().optional()
+  isFolder: z.boolean().optional(), deletes: z.boolean().optional(), sourcePath: word.max(SOURCE_PATH_MAX).optional()
 })
 const runsInput = appInput.extend({ service: service.optional().describe('Only the runs of this service.') })
 

@@ -29,8 +29,6 @@ export interface RunRequest extends Target {
   readonly detach: boolean
   readonly writeVolumes: boolean
   readonly copy?: Run['copy']
-  /** Whether that copy deletes what its source lacks. */
-  readonly deletes?: boolean | undefined
 }
 
 function findServing ({ name, service }: Target, snapshot: Snapshot) {
@@ -76,7 +74,7 @@ export async function orderRun (request: RunRequest, context: OrderContext, now:
     state: 'waiting', note: '', ...!isJob && { oneOff: oneOffOf(request, version, services) },
     ...key && { attachHash: sha256(key) }, ...copy && { copy }
   }
-  await commitOrder({ ...base, run: { record: run, service: version, deletes: request.deletes } }, async () =>
+  await commitOrder({ ...base, run: { record: run, service: version } }, async () =>
     await context.resources.create(RUN.name, runName(run), { definition: run }))
   return { ...runStatus(run), readOnly: run.oneOff?.readOnly ?? [], ...key && { key } }
 }
@@ -87,13 +85,15 @@ export interface CopyOrder extends Target {
   readonly arrivesAs?: string | undefined
   /** Tells the sources of copies apart. */
   readonly source?: string | undefined
+  /** Only for messages. Release 0.1.5 declines this and `deletes`. */
+  readonly sourcePath?: string | undefined
   readonly isFolder?: boolean | undefined
   readonly deletes?: boolean | undefined
 }
 
 /** Order the idle container through which `app cp` reaches the volumes of a stopped service. */
 export async function orderCopy (request: CopyOrder, context: OrderContext, now: number): Promise<OrderedRun> {
-  const { name, service, arrivesAs, source, deletes } = request
+  const { name, service, arrivesAs, source, sourcePath, deletes } = request
   const snapshot = new Snapshot(context.view)
   const { application: { app }, version } = findServing(request, snapshot)
   const isIdle = isHeldBack(app, version)
@@ -103,8 +103,8 @@ export async function orderCopy (request: CopyOrder, context: OrderContext, now:
   const volumes = arrivesAs === undefined ? [] : volumesForCopy(path, version)
   refuseNesting(request, version)
   const program = { command: [], entrypoint: COPY_ENTRYPOINT, detach: false, writeVolumes: arrivesAs !== undefined }
-  const copy = { path, volumes, ...source && { source } }
-  return await orderRun({ name, service, ...program, copy, deletes }, context, now)
+  const copy = { path, volumes, ...source && { source }, ...sourcePath && { sourcePath }, ...deletes && { deletes } }
+  return await orderRun({ name, service, ...program, copy }, context, now)
 }
 
 /** A database whose files lie one folder too deep would start empty, and look healthy. */

@@ -6,7 +6,7 @@
  * its share of a quota.
  */
 
-import { COPY_EXIT, isOpenRun } from '@hivemind/contracts'
+import { COPY_EXIT, isAtOrBelow, isOpenRun } from '@hivemind/contracts'
 import type { App, Run } from '../kinds.ts'
 import { type Application, type NamedSpec, servicesOf } from './applications.ts'
 
@@ -39,11 +39,16 @@ export function isWhollyStopped (application: Application): boolean {
 export const stoppedMessage = (app: string, service: string): string =>
   `${service} is stopped: hivemind app start ${app} ${service}`
 
-/** Other files do not complete a copy. Another service with the same volumes does, as after a change of its name. */
+/**
+ * Other files complete a copy only if they replace all of it, by `--delete`. Another service with the same volumes
+ * counts too, as after a change of its name.
+ */
 function repeats (later: Run, { service, number, at, copy }: Run): boolean {
-  if (later.copy?.path !== copy?.path || later.copy?.source !== copy?.source) return false
+  if (copy === undefined || later.copy === undefined) return false
+  const { path, source, deletes, volumes } = later.copy
+  if (!(deletes ? isAtOrBelow(copy.path, path) : path === copy.path && source === copy.source)) return false
   if (later.service === service) return later.number > number
-  return later.at > at && later.copy?.volumes.join() === copy?.volumes.join()
+  return later.at > at && volumes.join() === copy.volumes.join()
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Goal: `app cp` tells when the old program still writes to its source, and when the owners are lost. */
 import { relative } from 'node:path'
 import t from 'tap'
-import { filesAt, identifySource, sourceWarnings } from '../../src/client/copy-source.ts'
+import { expectOneTarget, filesAt, identifySource, sourceWarnings } from '../../src/client/copy-source.ts'
 
 for (const [title, file, callerUid, expected] of [
   ['is at rest', {}, 0, /^$/],
@@ -16,6 +16,22 @@ for (const [title, file, callerUid, expected] of [
     t.match(sourceWarnings(files, { beganMs: 1_000, endedMs: 2_000, callerUid }).join(), expected)
   })
 }
+
+t.test('--delete takes only a source whose copy goes to the same folder each time', async t => {
+  const check = (source: string, destination: string) => () =>
+    expectOneTarget('shop', { service: 'db', source, destination })
+  const command = (paths: string): string => `hivemind app cp shop ${paths} --archive --delete`
+  for (const source of ['pg/.', '.', '/srv/pg/./']) t.doesNotThrow(check(source, '/data/pg'), source)
+  for (const source of ['pg', 'pg/']) {
+    t.throws(check(source, '/data/pg'), {
+      code: 'HIVE_CLI_USAGE', hint: `To make /data/pg equal to the source: ${command('pg/. db:/data/pg')}`
+    })
+  }
+  t.throws(check('my pg', '/data'), {
+    hint: `To make /data/my pg equal to the source: ${command("'my pg/.' 'db:/data/my pg'")}  ` +
+      `To make all of /data equal to it: ${command("'my pg/.' db:/data")}`
+  })
+})
 
 t.test('a source is known under any spelling, and no link in it is followed', async t => {
   const home = t.testdir({ data: { file: '', up: t.fixture('symlink', '..') } })

@@ -27,6 +27,11 @@ t.test('a folder does not land one level too deep in a volume', async t => {
 for (const [title, second, isRepeated] of [
   ['the same source', {}, true],
   ['another source', { source: 'second' }, false],
+  ['another source with --delete', { source: 'second', deletes: true }, true],
+  ['--delete in the folder above', { source: 'second', deletes: true, path: '/data' }, true],
+  ['--delete in a folder below', { deletes: true, path: '/data/db/base' }, false],
+  ['--delete in another volume', { service: 'other', deletes: true }, false],
+  ['the same source in the folder above', { path: '/data' }, false],
   ['another service with that volume', { service: 'twin' }, true],
   ['a service with another volume', { service: 'other' }, false]
 ] as const) {
@@ -34,11 +39,23 @@ for (const [title, second, isRepeated] of [
     const deployer = await created()
     for (const [fields, state] of [[{}, 'failed'], [second, 'succeeded']] as const) {
       deployer.nowMs += 1_000
-      await deployer.order('copy', { ...COPY, ...fields }, ADMIN)
+      await deployer.order('copy', { ...COPY, path: '/data/db', ...fields }, ADMIN)
       for (const { name, definition } of deployer.rows(RUN.name))
         if (definition['state'] === 'waiting') deployer.put(RUN.name, name, { ...definition, state, startedAt: 1 })
     }
     await (isRepeated ? t.resolves(deployer.order('start')) : t.rejects(deployer.order('start'), /has broken off/))
+  })
+}
+
+for (const [sourcePath, advice] of [
+  ['/srv/old db', /repeat it from '\/srv\/old db', replace .* --delete/], [undefined, /repeat it from the same source/]
+] as const) {
+  t.test(`a start says how to complete a broken copy from ${sourcePath ?? 'an unknown path'}`, async t => {
+    const deployer = await created()
+    await deployer.order('copy', { ...COPY, sourcePath }, ADMIN)
+    for (const { name, definition } of deployer.rows(RUN.name))
+      deployer.put(RUN.name, name, { ...definition, state: 'failed', startedAt: 1 })
+    await t.rejects(deployer.order('start'), advice)
   })
 }
 

@@ -45,6 +45,7 @@ export const copyRequest = z.discriminatedUnion('direction', [
     deletes: z.literal(true).optional()
   }).refine(({ deletes, archive, exact, key }) => !deletes || (archive && exact && key !== undefined),
     'expected --archive and a stopped service for --delete')
+    .refine(({ deletes, name }) => !deletes || name === '.', 'expected a source that ends with "/." for --delete')
 ])
 export type CopyRequest = z.output<typeof copyRequest>
 

@@ -26,3 +26,7 @@ export function findTarget (tree: FileTree, path: string, name: string, isFolder
   if (namesFolder(path) && !isFolder) throw new Error(`${path} is no folder`)
   return target
 }
+
+/** Whether the copy goes into a folder of its own name, as when the command that made this folder is repeated. */
+export const nestsInNamesake = (tree: FileTree, path: string, name: string): boolean =>
+  name !== '.' && basename(path) === name && statusOf(tree, tree.resolve(path))?.isDirectory() === true

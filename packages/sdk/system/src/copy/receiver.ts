@@ -20,7 +20,7 @@ import { atEntry, atPath, atTwoEntries, type FileTree, naming, statusOf } from '
 import { Leftovers } from './leftovers.ts'
 import { onDisk, unescapePath } from './names.ts'
 import { type NewFile, PartialFile } from './partial-file.ts'
-import { findTarget, ROOT } from './path-rules.ts'
+import { findTarget, nestsInNamesake, ROOT } from './path-rules.ts'
 import { type Remarks, remarksIn } from './remarks.ts'
 import { type Copied, noteIn, noteLeftOut } from './result.ts'
 
@@ -140,6 +140,8 @@ class Receiver {
     if (below === '' && deletes && type !== 'Directory') throw new Error('--delete needs a folder')
     this.#target ??= naming(path, () => findTarget(this.#tree, path, name, type === 'Directory'))
     if (below === '') this.#options.checkTarget?.(this.#target)
+    if (below === '' && type === 'Directory' && nestsInNamesake(this.#tree, path, name))
+      this.#result.nestedAt = join(path, name)
     return join(this.#target, below)
   }
 

@@ -23,6 +23,8 @@ export interface Copied {
   deleted?: Sample
   /** On the user's own machine: the new links that may point outside the copy. */
   outwardLinks?: Sample
+  /** Where a folder has landed, if that is in a folder of the same name. */
+  nestedAt?: string
 }
 
 type SampleName = 'dropped' | 'leftBehind' | 'deleted' | 'outwardLinks'

@@ -39,8 +39,8 @@ export function expectFilledFolder (tree: FileTree, path: string, followsLink: b
   }
   naming(path, () => {
     const source = findSource(tree, path, followsLink)
-    if (statusOf(tree, source)?.isDirectory() !== true) throw new Error('--delete needs a folder. Nothing was changed')
-    if (!holdsFile(source)) throw new Error('it has no files, so --delete would delete everything. Nothing was changed')
+    if (statusOf(tree, source)?.isDirectory() !== true) throw new Error('--delete needs a folder')
+    if (!holdsFile(source)) throw new Error('it has no files, so --delete would delete everything')
   })
 }
 
@@ -70,7 +70,9 @@ class Sender {
       else if (found.isDirectory()) yield * this.#folderOf(source, path, found)
       else if (found.isSymbolicLink()) {
         const target = naming(source, () => atEntry(this.#tree, source, place => readlinkSync(place, 'latin1')))
-        yield this.#headerOf({ path, type: 'SymbolicLink', linkpath: pathFrom(target) }, found)
+        // The receiver makes no hard link to a symbolic link, since some systems would follow it.
+        const lost = { names: this.#earlierNameOf(found, path) === undefined ? [] : ['hard link'] }
+        yield this.#headerOf({ path, type: 'SymbolicLink', linkpath: pathFrom(target) }, found, lost)
       } else yield this.#placeholderOf(path)
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException

@@ -14,7 +14,7 @@ import type { Tunnel } from '@hivemind/system/tunnel'
 import { declinesKey, explainOldDeployer, isUpgraded, lacksTunnelAsk } from '../cluster/compat.ts'
 import { askDeployer, fetchStatus } from '../cluster/requests.ts'
 import { showCopied } from '../copy-result.ts'
-import { filesAt, identifySource, sourceWarnings } from '../copy-source.ts'
+import { expectOneTarget, filesAt, identifySource, showSource, sourceWarnings } from '../copy-source.ts'
 import { awaitRunEnd, inContainer } from './run.ts'
 
 interface Paths {
@@ -47,7 +47,8 @@ export const appCopy = defineCommand({
   details: 'As with "docker cp", the source goes into a destination that is a folder, and otherwise gets its name. ' +
     'If the source ends with "/.", only its content is copied. Paths in the container begin at its root. ' +
     'A stopped service takes files only into its volumes. If special files or unsafe links were left out, ' +
-    'it exits with 10. --delete needs a volume that nothing running mounts, and a source with at least one file.',
+    'it exits with 10. --delete needs a volume that nothing running mounts, and a source that ends with "/." and ' +
+    'has at least one file.',
   examples: [
     'hivemind app cp shop web:/app/report.csv .', 'hivemind app cp shop photos web:/data',
     'hivemind app cp shop --archive ./uploads/. web:/var/www/uploads',
@@ -76,12 +77,15 @@ export const appCopy = defineCommand({
     if (options.delete && !archive) throw usageError('--delete needs --archive')
     if (options.delete && direction === 'out')
       throw usageError('--delete works only into a service', 'For an exact copy on this machine, name a new folder.')
+    if (options.delete) expectOneTarget(name, paths)
     context.calls.skipWait() // The cluster changes only for a stopped service, whose run is followed to its end.
     try {
       const deletes = options.delete || undefined
       const exact = archive && await isExactCopyPossible(context, options.delete)
       const manner = { followsLink: options['follow-link'], keepsOwners: options.archive, exact, deletes }
-      const transfer = direction === 'in' ? await copyIn(paths, manner) : copyOut(paths, manner)
+      const transfer = direction === 'in'
+        ? await copyIn(paths, manner).catch(error => { throw copyError(source, error, BAD_SOURCE) })
+        : copyOut(paths, manner)
       const beganMs = Date.now()
       const order = { ...paths, ...manner, name, replica: options.replica }
       const { isStopped, ...copied } = await atService(context, order, async ({ on, vm, replica, key }) => {
@@ -103,10 +107,15 @@ export const appCopy = defineCommand({
       if (declinesKey(error, 'archive'))
         throw new HivemindError(errorOf('HIVE_CLI_ROLE', '--archive needs release 0.1.5 on the node of the replica'))
       if (error instanceof HivemindError) throw error
-      throw new HivemindError(errorOf('HIVE_CLI_COPY', `cannot copy ${source}: ${(error as Error).message}`))
+      throw copyError(source, error)
     }
   }
 })
+
+const BAD_SOURCE = { changed: 'no', retry: 'no', hint: 'Correct the source, and run the command again.' } as const
+
+const copyError = (source: string, error: unknown, details?: typeof BAD_SOURCE): HivemindError =>
+  new HivemindError(errorOf('HIVE_CLI_COPY', `cannot copy ${source}: ${(error as Error).message}`, details))
 
 /** @throws {HivemindError} HIVE_CLI_REFUSED for `--delete`, while a node of release 0.1.5 may be in the cluster */
 async function isExactCopyPossible (context: Context, deletes: boolean): Promise<true | undefined> {
@@ -138,7 +147,9 @@ async function atService<Result> (
   const target = direction === 'in'
     ? { path: destination, arrivesAs: nameOfCopy(source), deletes, ...identifySource(source, followsLink) }
     : { path: source }
-  const run = await askDeployer<OrderedRun>(context, 'app-copy', { name, service, ...target }).catch(explainOldDeployer)
+  const namesSource = direction === 'in' && await isUpgraded(await context.client(), EXACT_COPIES)
+  const input = { name, service, ...target, ...namesSource && { sourcePath: showSource(source) } }
+  const run = await askDeployer<OrderedRun>(context, 'app-copy', input).catch(explainOldDeployer)
   try {
     return await inContainer(context, name, run, async guest => await use({ ...run, ...guest }))
   } finally { if (!context.io.stop.aborted) await awaitRunEnd(context, name, run) }

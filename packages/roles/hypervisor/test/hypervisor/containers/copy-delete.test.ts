@@ -56,10 +56,11 @@ async function copy (guest: Guest, request: CopyRequest, chunks: Iterable<Buffer
   return await copyFiles(guest, request, { data: stream, signal: guest.signal })
 }
 
-t.test('--delete needs an exact archive, the owners and a container of its own', async t => {
+t.test('--delete needs an exact archive, the owners, a container of its own and one possible target', async t => {
   t.equal(copyRequest.safeParse({ ...REQUEST, path: '/data' }).success, true)
   for (const field of ['key', 'archive', 'exact'])
     t.equal(copyRequest.safeParse({ ...REQUEST, path: '/data', [field]: undefined }).success, false, field)
+  t.equal(copyRequest.safeParse({ ...REQUEST, path: '/data', name: 'db' }).success, false)
 })
 
 t.test('it empties only its own volume, also if a link of the image leads there', async t => {

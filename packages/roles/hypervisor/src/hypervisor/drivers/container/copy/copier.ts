@@ -76,7 +76,7 @@ try {
     const checkTarget = (path: string): void => {
       if (bounds?.volumes.some(volume => isAtOrBelow(path, tree.resolve(volume.path))) === false)
         throw new Error(`${path} is in no volume, and a stopped service keeps nothing else`)
-      if (request.deletes) checkDeletion(path, request, bounds ?? { volumes: [], mounted: [] }, tree)
+      if (request.deletes) checkDeletion(path, request.path, bounds ?? { volumes: [], mounted: [] }, tree)
     }
     const options = { ...request, tree, allowsAnyLink: true, keepsOwners: request.archive, onPartial, checkTarget }
     report({ copied: await receiveFiles(readInput(), options) })

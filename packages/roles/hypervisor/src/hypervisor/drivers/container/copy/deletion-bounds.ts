@@ -20,12 +20,10 @@ export interface Bounds {
 
 /**
  * @param target - the folder of the copy, without links
- * @param named - the destination as the user has written it, and the name that the copy gets in a folder
+ * @param named - the destination as the user has written it
  * @throws unless files may be deleted there
  */
-export function checkDeletion (
-  target: string, named: { readonly path: string, readonly name: string }, { volumes, mounted }: Bounds, tree: FileTree
-): void {
+export function checkDeletion (target: string, named: string, { volumes, mounted }: Bounds, tree: FileTree): void {
   const [top] = mounted.filter(point => isAtOrBelow(target, point)).sort((one, other) => other.length - one.length)
   const volume = volumes.find(({ path }) => tree.resolve(path) === top)
   if (top === undefined || volume === undefined)
@@ -33,8 +31,8 @@ export function checkDeletion (
 
   // The service may have left a link there. Those of the image that lead to the volume itself are harmless.
   const direct = join(resolve('/', volume.path), relative(top, target))
-  if (direct !== resolve('/', named.path) && direct !== resolve('/', named.path, named.name))
-    throw new Error(`${named.path} leads to ${target} through a link, which --delete does not follow`)
+  if (direct !== resolve('/', named))
+    throw new Error(`${named} leads to ${target} through a link, which --delete does not follow`)
 
   const inner = mounted.find(point => point !== top && isAtOrBelow(point, target))
   if (inner !== undefined)
