@@ -9,6 +9,7 @@ const SAMPLES = '/var/log/memory-samples'
 /**
  * Each line has two numbers of KiB. The first is for the unit of the agent, with its roles, nginx and restic: their
  * own pages, and the mapped pages of their programs. The second is all that is neither available nor a guest's.
+ * Pages that a killed program has freed wait in a list of each processor, which `MemAvailable` leaves out.
  */
 const SAMPLER = `sum() {
   total=0; [ -e "$1" ] || return 0
@@ -18,6 +19,7 @@ while sleep 0.5; do
   sum /sys/fs/cgroup/system.slice/hivemind.service/memory.stat 'anon|file_mapped'; own=$((total / 1024))
   sum /sys/fs/cgroup/hivemind/memory.stat 'anon|shmem'; guests=$((total / 1024))
   sum /proc/meminfo MemAvailable:; available=$total
+  sum /proc/zoneinfo count:; available=$((available + 4 * total))
   sum /proc/meminfo MemTotal:; echo $own $((total - available - guests)) >> ${SAMPLES}
 done
 `
