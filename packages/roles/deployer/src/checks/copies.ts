@@ -114,7 +114,10 @@ function routesTo (app: string, services: readonly NamedSpec[], { resources }: V
 export function disposableDisks ({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
   const disks = selection.volumes.flatMap(({ shown, discards = [] }) => discards.map(({ id, sizeMiB, writtenAt }) =>
     `${shown.name} of ${formatMoment(writtenAt)} (${id}, ${sizeText(sizeMiB)})`))
-  return announceLoss(listed('the disks that earlier refreshes have kept, once this one has succeeded', disks))
+  const when = selection.volumes.some(({ draft }) => draft.discards?.services.length !== 0)
+    ? 'once this one has succeeded'
+    : 'as soon as the new data is in place, since no service runs to try it'
+  return announceLoss(listed(`the disks that earlier refreshes have kept, ${when}`, disks))
 }
 
 /** Older nodes do not report the size of a kept disk, so that of the present volume stands in for it. */

@@ -33,6 +33,7 @@ const followCommand = ({ app, restore }: Pick<RestorePlan, 'app' | 'restore'>): 
 function sentenceOf ({ outcome, reason }: RestoreResult, { app, restore }: RestorePlan, isCopy: boolean): string {
   const down = restore.stranded.length === 0 ? '' : `, except for ${restore.stranded.join(', ')}`
   const back = isCopy || restore.isFinal ? '' : `; to go back: hivemind app restore ${app} --undo`
+  const spared = restore.discards?.length ? '. The disks of earlier refreshes stay too: hivemind volume disks' : ''
   const restored = restore.isUnmounted
     ? `the volumes of ${app} are restored, but no release serves them. With a file that names them, run: hivemind apply`
     : `${app} is restored${down}${back}`
@@ -41,7 +42,7 @@ function sentenceOf ({ outcome, reason }: RestoreResult, { app, restore }: Resto
     restored: isCopy ? `${app} runs` : restored,
     cancelled: reason === '' ? `the restore of ${app} is cancelled` : `the restore of ${app} has not ended: ${reason}`,
     stalled: `${reason}. The restore is tried further; to give it up: hivemind app restore ${app} --cancel`,
-    failed: `${app} does not work with that data: ${reason}${back}`
+    failed: `${app} does not work with that data: ${reason}${back}${spared}`
   }[outcome]
 }
 
