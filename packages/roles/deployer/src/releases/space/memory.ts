@@ -69,9 +69,12 @@ export function overlapRefusals (app: string, updated: readonly ScaledService[],
     const counts = (row: ResourceRow): boolean => keepsLimit(row, app) ||
       (row.tags[TAGS.app] === app && row.tags[TAGS.service] === service.name && servesWithLimit(row))
     const rooms = nodes.map(node => roomMiBOn(node, counts, snapshot))
-    if (nodes.length === 0 || fitsOn(service, rooms)) return []
+    // A pause is bad advice for a service that would not fit afterwards either.
+    const fitsAlone = fitsOn(service, nodes.map(node => roomMiBOn(node, row => keepsLimit(row, app), snapshot)))
+    if (!fitsAlone || fitsOn(service, rooms)) return []
     const left = someOf(nodes.map(({ name }, index) => `${name} has ${sizeText(rooms[index] ?? 0)}`))
     return `${needOf(service)} while its old replicas still serve, but ${left} beside the limits. Add memory or a ` +
-      `node, or accept a pause: begin with hivemind app stop ${app}, apply with --no-start, and start it again`
+      'node, or accept a pause: ' +
+      `make the change between hivemind app stop ${app} and app start (apply needs --no-start)`
   })
 }
