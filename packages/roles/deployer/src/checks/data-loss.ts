@@ -1,6 +1,5 @@
 /** Checks whether a change deletes data, ends its protection, or lets a service run on the wrong data. Pure. */
 
-import { shellWord } from '@hivemind/base'
 import { type Consequence, GUEST_KINDS, isAtOrBelow, isOpenRun, replacedIn } from '@hivemind/contracts'
 import { snapshotsProblem } from '../compat.ts'
 import { listed, someOf } from '../lists.ts'
@@ -60,7 +59,7 @@ export function incompleteFileCopies (change: Change): Consequence[] {
   return refuse(copies.map(run => {
     const found = describeCopy(run)
     if (origin !== 'start') return `${found}, and ${release ? 'this release' : 'this'} would start a service on its volume`
-    const source = run.copy?.sourcePath === undefined ? 'the same source' : shellWord(run.copy.sourcePath)
+    const source = run.copy?.sourcePath === undefined ? 'the same source' : `"${run.copy.sourcePath}"`
     const repair = `repeat it from ${source}, replace its folder with app cp --archive --delete`
     return `${found}: ${isOpenRun(run) ? 'wait for it' : repair}, or add --force to start anyway`
   }))

@@ -28,6 +28,7 @@ t.test('--delete takes only a source whose copy goes to the same folder each tim
     })
   }
   t.throws(check('my pg', '/data'), {
+    code: 'HIVE_CLI_USAGE',
     hint: `To make /data/my pg equal to the source: ${command("'my pg/.' 'db:/data/my pg'")}  ` +
       `To make all of /data equal to it: ${command("'my pg/.' db:/data")}`
   })

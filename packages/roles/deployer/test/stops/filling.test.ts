@@ -48,7 +48,7 @@ for (const [title, second, isRepeated] of [
 }
 
 for (const [sourcePath, advice] of [
-  ['/srv/old db', /repeat it from '\/srv\/old db', replace .* --delete/], [undefined, /repeat it from the same source/]
+  ['/srv/old db', /repeat it from "\/srv\/old db", replace .* --delete/], [undefined, /repeat it from the same source/]
 ] as const) {
   t.test(`a start says how to complete a broken copy from ${sourcePath ?? 'an unknown path'}`, async t => {
     const deployer = await created()

@@ -63,7 +63,9 @@ export function memoryRefusals (
 }
 
 /** @param updated - the services whose new replicas all start while the old ones still serve */
-export function overlapRefusals (app: string, updated: readonly ScaledService[], snapshot: Snapshot): readonly string[] {
+export function overlapRefusals (
+  app: string, updated: readonly ScaledService[], snapshot: Snapshot
+): readonly string[] {
   return updated.filter(isStated).flatMap(service => {
     const nodes = nodesOf([service], snapshot)
     const counts = (row: ResourceRow): boolean => keepsLimit(row, app) ||
