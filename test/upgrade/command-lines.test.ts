@@ -104,6 +104,13 @@ const shuffled = (lines: readonly Words[]): Words[] =>
 /** KEY=VALUE options no longer split at commas, which lost parts of their values. */
 const isCorrected = (name: string, value: string): boolean => name === 'environment' && value.includes(',')
 
+/**
+ * Defaults that were corrected, by ask and by role. A value that is typed must still mean the same. The empty reason
+ * erased that of a user who was disabled already, and the fixed reserve left a small node no memory for guests.
+ */
+const FORMER_INPUTS: Readonly<Record<string, Input>> = { 'user-disable': { reason: '' } }
+const FORMER_SETTINGS: Readonly<Record<string, Input>> = { hypervisor: { reservedMiB: 1_024 } }
+
 const fits = ({ operands }: AnyCommand, count: number): boolean =>
   count >= operands.filter(({ optional }) => optional !== true).length &&
   (count <= operands.length || operands.some(({ many }) => many === true))
@@ -184,8 +191,9 @@ async function compareAsks (t: Test, typed: Words): Promise<boolean> {
   const before = readBy(old.roles, sentBefore)
   if (typeof before === 'string') return false
   const sentNow = await askOf(ran, argv)
-  const withOldFields = (read: Sent | string): unknown =>
-    typeof read === 'string' ? read : { ...read, input: only(before.input as Input, read.input as Input) }
+  const withOldFields = (read: Sent | string): unknown => typeof read === 'string'
+    ? read
+    : { ...read, input: only(before.input as Input, { ...FORMER_INPUTS[read.ask], ...read.input as Input }) }
   t.strictSame({
     today: withOldFields(readBy(newRoles, sentNow)),
     withOldProgram: withOldFields(readBy(newRoles, sentBefore)),
@@ -247,8 +255,10 @@ for (const version of Object.keys(RELEASES) as Version[]) {
       for (const argv of typedLines().filter(words => words[0] === 'role' && words.includes('--config'))) {
         const [name = '', text = ''] = [argv[2], argv[argv.indexOf('--config') + 1]]
         const before = await attempt(() => old.roles.get(name)?.readConfig(JSON.parse(text)) ?? null)
-        if (before !== null && 'config' in before)
-          t.hasStrict(newRoles.get(name)?.readConfig(JSON.parse(text)), before, argv.join(' '))
+        if (before === null || !('config' in before)) continue
+        const now = newRoles.get(name)?.readConfig(JSON.parse(text))
+        const config = now !== undefined && 'config' in now && { ...FORMER_SETTINGS[name], ...now.config as Input }
+        t.hasStrict({ config }, before, argv.join(' '))
       }
       t.ok(t.count >= SETTINGS_MIN[version], `${t.count} lines`)
     })
