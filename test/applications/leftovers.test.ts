@@ -109,7 +109,8 @@ t.test('the listed command also removes variables that are named like options', 
   for (const name of ['--help', '--dry-run']) await withToken(`app env set blog -- ${name}`, 'theirs')
   t.match((await admin('app env list blog')).stdout, '--help')
   const commands = commandsIn(await admin('access-token revoke odd'))
-  for (const command of commands.filter(one => one.includes('blog'))) await admin(command)
+  // `admin` would append an option, which is one more name after the `--`.
+  for (const command of commands.filter(one => one.includes('blog'))) expectOk(await fleet.run('a', command.split(' ')))
   t.strictSame(JSON.parse((await admin('app env list blog -o json')).stdout).items, [])
 })
 
