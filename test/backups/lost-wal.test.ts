@@ -22,6 +22,9 @@ if (skip !== false) {
   process.exit()
 }
 enterOwnNetwork()
+// Chromium shares this network with the node, and aborts its requests whenever an address comes or goes. The port of
+// the crashing replica would get a new link-local address with each restart.
+writeFileSync('/proc/sys/net/ipv6/conf/default/addr_gen_mode', '1')
 
 const APP = 'postgres'
 const PANIC = /PANIC: +could not locate a valid checkpoint record/
@@ -52,7 +55,7 @@ await until('the problem', async () => /guest-fails/.test(await type('problems')
 
 t.test('problems begins with the PANIC, and its advice ends with the backup', async t => {
   const [, cause, advice] = (await type('problems')).split('\n')
-  await until('x', async () => /replicas-missing/.test(await type('problems')))
+  await until('the missing replica', async () => /replicas-missing/.test(await type('problems')))
   t.match(cause, new RegExp(`exit code 1.*; it logs: .*${PANIC.source}$`))
   t.match(advice, /^ +\S+ Read its output /, 'a first release has no rollback')
   t.match(
