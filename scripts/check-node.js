@@ -10,8 +10,8 @@ import { join } from 'node:path'
 
 /** SHA-256 of `bin/node` in the packages `node-PLATFORM-ARCHITECTURE` of the version in package.json. */
 const HASHES = {
-  'linux-x64': '7fde7b8afa198da66257f42ee2001d874c7355631e6d1579a5fb5ef1f246df4c',
-  'linux-arm64': '0f8949d1028f6d61506b2d5bc57e7e6fe893d7b1997509b7847294fc9c616584'
+  'linux-x64': '33a44002e9325102d5c6b62ded489d780fa5de598991538bc3c83187718ce48f',
+  'linux-arm64': 'b8f5804352b9aa4f85b08680b5f0f9d98b3fa1f8962ba6666b81bc9d4e1bc04d'
 }
 
 const [, , root = '.'] = process.argv
