@@ -26,10 +26,10 @@ type Input = Readonly<Record<string, unknown>>
 /** How many lines of each manual and of its examples do something; the others only name a command. */
 const LINES = {
   '0.1.1': { core: 491, roles: 140 }, '0.1.2': { core: 579, roles: 229 }, '0.1.3': { core: 713, roles: 293 },
-  '0.1.4': { core: 788, roles: 303 }, '0.1.5': { core: 808, roles: 310 }
+  '0.1.4': { core: 788, roles: 303 }, '0.1.5': { core: 808, roles: 310 }, '0.1.6': { core: 839, roles: 311 }
 } as const
 /** At least so many lines give the settings of a role. */
-const SETTINGS_MIN = { '0.1.1': 11, '0.1.2': 2, '0.1.3': 2, '0.1.4': 2, '0.1.5': 2 } as const
+const SETTINGS_MIN = { '0.1.1': 11, '0.1.2': 2, '0.1.3': 2, '0.1.4': 2, '0.1.5': 2, '0.1.6': 2 } as const
 
 const newRoles = rolesIn(await Promise.all(SHIPPED_ROLES.map(async ({ module }) => await import(module))))
 /** The release that is being compared. */

@@ -62,7 +62,8 @@ const SOURCES = {
   },
   '0.1.3': IN_LAYERS,
   '0.1.4': IN_LAYERS,
-  '0.1.5': IN_LAYERS
+  '0.1.5': IN_LAYERS,
+  '0.1.6': IN_LAYERS
 } as const
 
 export const rolesIn = (modules: readonly object[]): ReadonlyMap<string, Role> =>
