@@ -12,7 +12,6 @@ import { createLibp2p, type Libp2p } from 'libp2p'
 import { toMultiaddr } from './addresses.ts'
 import { privateKeyOf } from './identity.ts'
 import { NET_LIMITS } from './limits.ts'
-import { Listeners } from './listeners.ts'
 import type { Encryption, NetOptions } from './net.ts'
 import { noise, tls } from './transport/index.ts'
 
@@ -24,9 +23,7 @@ const ENCRYPTION_DEFAULT: readonly Encryption[] = ['tls', 'noise']
  *
  * @throws {HivemindError} HIVE_NET_ADDRESS, HIVE_NET_IDENTITY
  */
-export async function createNode (
-  options: NetOptions, connectionGater: ConnectionGater
-): Promise<Libp2p<{ listeners: Listeners }>> {
+export async function createNode (options: NetOptions, connectionGater: ConnectionGater): Promise<Libp2p> {
   const strangerTimeoutMs = options.strangerTimeoutMs ?? NET_LIMITS.strangerTimeoutMs
   return await createLibp2p({
     start: false,
@@ -45,7 +42,6 @@ export async function createNode (
         maxWriteBufferLength: LIMITS.sendQueueBytesMax
       }
     })],
-    services: { listeners: components => new Listeners(components) },
     connectionGater,
     connectionMonitor: { enabled: false, abortConnectionOnPingFailure: false },
     connectionManager: {

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { HivemindError, LIMITS, type NodeId } from '@hivemind/base'
 import type { Connection } from '@libp2p/interface'
 import type { Libp2p } from 'libp2p'
-import { toText } from './addresses.ts'
+import { toMultiaddr, toText } from './addresses.ts'
 import { connectionGate, peerIdOf } from './connections/admission-gate.ts'
 import { BulkConnections, type Dialer } from './connections/bulk-connections.ts'
 import { newCounters } from './connections/counters.ts'
@@ -49,7 +49,7 @@ class Libp2pNet implements Net {
   readonly #stalledConnections: StalledConnections
   readonly #reverseDials: ReverseDials
   readonly #broadcasts: Broadcasts
-  #node: Awaited<ReturnType<typeof createNode>> | undefined
+  #node: Libp2p | undefined
   #listen: readonly string[]
   #starting: Promise<void> | undefined
   #stopping: Promise<void> | undefined
@@ -108,8 +108,12 @@ class Libp2pNet implements Net {
   }
 
   async moveTo (listen: readonly string[]): Promise<void> {
+    const added = listen.filter(address => !this.#listen.includes(address))
+    const dropped = this.#listen.filter(address => !listen.includes(address))
     try {
-      await this.#node?.services.listeners.move(this.#listen, listen)
+      // In this order, so that the earlier listeners stay open if a new address cannot be used.
+      await this.#node?.listen(added.map(text => toMultiaddr(text)))
+      await this.#node?.unlisten(dropped.map(text => toMultiaddr(text)))
     } catch (cause) {
       throw listenError(listen, cause)
     }

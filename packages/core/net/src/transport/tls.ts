@@ -76,8 +76,10 @@ const createContext = async (owner: PrivateKey): Promise<SecureContext> =>
   createSecureContext({ ...await createCertificate(owner), minVersion: 'TLSv1.3', maxVersion: 'TLSv1.3' })
 
 /**
- * Node 24.21 crashes with a segmentation fault when the TCP socket under a TLS socket is closed first. So
+ * Node can crash with a segmentation fault when the TCP socket under a TLS socket is closed first. So
  * closing the TCP socket closes the TLS socket, which then closes the other. A reset becomes a normal close.
+ *
+ * To see whether a release of Node still needs this, run `test/contract-tls.test.ts` without it. 24.24 does.
  */
 function closeTlsFirst (tcpSocket: Socket, socket: TLSSocket): void {
   const destroy = tcpSocket.destroy.bind(tcpSocket)
