@@ -1,0 +1,52 @@
+/**
+ * A replica without a limit, whose peak of memory only the old release has seen. The new one can know it only from
+ * what the old one has stored.
+ *
+ * Load it only after `requireRelease`, like `upgrade-steps.ts`.
+ */
+import type { Test } from 'tap'
+import { expectOk, until } from '../../support/fleet.ts'
+import { applyText, request, type } from './protected-application.ts'
+import { addClient, cluster } from './upgrade-steps.ts'
+
+const PEAK_MIB = 48
+
+/** `dd` holds its buffer until `/free` exists. Then the service writes a page that differs after each start. */
+export const MEASURED = `name: cache
+services:
+  web:
+    image: box
+    stop_signal: SIGKILL
+    x-hivemind: { route: cache.test, port: 80 }
+    command:
+      - /bin/busybox
+      - sh
+      - -c
+      - |
+        echo full > /index.html
+        /bin/busybox httpd -f -h / &
+        /bin/busybox dd if=/dev/zero bs=${PEAK_MIB}M count=1 | until [ -e /free ]; do /bin/busybox sleep 1; done
+        read id < /proc/sys/kernel/random/uuid
+        echo $$id > /index.html
+        wait
+`
+
+/** No other replica of the cluster lacks a limit, so the hypervisors report only this one. */
+async function hasSettledPeak (): Promise<boolean> {
+  const facts = await type('new', 'role facts hypervisor -o json')
+  const peakMiB = Number(/"peakMiB": ?(\d+)/.exec(facts)?.[1])
+  return peakMiB >= PEAK_MIB && /"isSettled": ?true/.test(facts)
+}
+
+export async function measureReplica (t: Test): Promise<void> {
+  t.hasStrict(await applyText('old', 'cache', MEASURED), { outcome: 'serving' })
+  await until('the peak of the replica', hasSettledPeak, 120_000)
+  expectOk(await cluster.fleet.run('a', ['hive:app', 'exec', 'cache', 'web', '--', '/bin/busybox', 'touch', '/free']))
+  const page = await until('the end of its peak', async () =>
+    /^200 [\w-]{36}\n$/.exec(await request('cache.test'))?.[0])
+  await addClient('the measured replica', async () => await request('cache.test'), new RegExp(`^${page}$`))
+}
+
+export async function findPeak (t: Test): Promise<void> {
+  await t.resolves(until('the peak of the replica', hasSettledPeak))
+}
