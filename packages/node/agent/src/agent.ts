@@ -3,7 +3,7 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
-import { type ErrorDetails, EXIT, HivemindError, type NodeId } from '@hivemind/base'
+import { type ErrorDetails, EXIT, HivemindError, NODE_REMEDY, type NodeId, nodeEndOfLife } from '@hivemind/base'
 import type { Effect } from '@hivemind/kernel'
 import { libp2pNet } from '@hivemind/net'
 import { AddressMonitor, listenWhenPossible } from './addresses/address-monitor.ts'
@@ -215,6 +215,8 @@ export class Agent {
       version: VERSION, id: kernel.self, listen: this.#runtime.net.addresses(), advertise: this.#addresses.advertise,
       dataDir: directory.path, tookMs: { ...startupTimes, started: sinceStartMs() }
     }, 'agent started')
+    const endOfLife = nodeEndOfLife(process.versions.node, new Date().toISOString())
+    if (endOfLife !== null) log.warn({ hint: NODE_REMEDY }, endOfLife)
     notifySupervisor('READY=1', 'STATUS=running')
   }
 

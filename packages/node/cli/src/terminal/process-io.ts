@@ -1,4 +1,5 @@
 /** Connects a command to this process: its streams, signals and exit code. */
+import { NODE_REMEDY, nodeEndOfLife } from '@hivemind/base'
 import type { CommandIo } from '@hivemind/command'
 
 /** The first Ctrl-C asks the command to stop. Another one, at least a second later, ends the process. */
@@ -29,6 +30,12 @@ export function processIo (): CommandIo {
     })
   }
   return io
+}
+
+/** Only on a terminal, because a script or a cron job may take any text on stderr for a failure. */
+export function warnOfOldNode (): void {
+  const found = process.stderr.isTTY ? nodeEndOfLife(process.versions.node, new Date().toISOString()) : null
+  if (found !== null) process.stderr.write(`warning: ${found}. ${NODE_REMEDY}\n`)
 }
 
 /** Exit when all output is written. */

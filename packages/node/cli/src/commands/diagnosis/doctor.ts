@@ -6,7 +6,7 @@ import {
   hasNoQuorum, INCOMPLETE, quorumProblem, type Reason, underCauses, type Verdict, verdictOf, voterSteps
 } from '@hivemind/api/health'
 import { openPlaces } from '@hivemind/api/open-permissions'
-import { EXIT, HivemindError, type Step, step } from '@hivemind/base'
+import { EXIT, HivemindError, NODE_REMEDY, nodeEndOfLife, type Step, step } from '@hivemind/base'
 import { type Context, defineCommand, isLocal } from '@hivemind/command'
 import {type Check, type CheckRow,
   causeText, check, checksText, isOnlyListed, placeText
@@ -225,7 +225,12 @@ function natRow ({ name, observedAddress, source }: Status): CheckRow {
 
 /** Version, clock, disk and load of the agent. */
 const agentChecks = (status: Status, now: number): CheckRow[] =>
-  [...releaseAndClock(status, now), ...diskAndLoad(status)]
+  [...releaseAndClock(status, now), ...endOfLifeRows(status, now), ...diskAndLoad(status)]
+
+function endOfLifeRows ({ agent }: Status, now: number): CheckRow[] {
+  const found = nodeEndOfLife(agent.nodeVersion, new Date(now).toISOString())
+  return found === null ? [] : [['Node.js', 'warning', found, `${NODE_REMEDY} Then restart the agent.`]]
+}
 
 function releaseAndClock ({ agent, unknownEntries }: Status, now: number): CheckRow[] {
   return [
