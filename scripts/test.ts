@@ -1,5 +1,5 @@
 /**
- * `npm test`, `test:gate` and `test:long`: run the tests of one suite; the last line is `N passed, N failed`.
+ * `npm test`, `test:gate`, `test:long` and `test:release`: run one suite; the last line is `N passed, N failed`.
  *
  * Starts the files; reads the file tree.
  */
@@ -16,12 +16,13 @@ import { PassedFiles } from './testing/passed-files.ts'
 import { Report } from './testing/report.ts'
 import { runSuite } from './testing/run-suite.ts'
 import { chooseGate, longestFirst, shardOf } from './testing/schedule.ts'
-import { isExpectedSkip, isLong } from './testing/suites.ts'
+import { isExpectedSkip, isLong, suiteOf } from './testing/suites.ts'
 
 const USAGE = `usage: npm test -- [PATH... | --changed [REF]] [--fast] [--rewrite] [--list] [--record]
        npm run test:long -- [PATH... | --changed [REF]] [--shard N/M] [--resume] [--list] [--record]
        npm run test:gate -- [--shard N/M] [--resume] [--list]
-  PATH        the test files there, of both suites
+       npm run test:release -- [PATH...] [--shard N/M] [--resume] [--list] [--record]
+  PATH        the test files there, of any suite
   --changed   only files that the changes since REF can reach (default: HEAD)
   --fast      no tests with real agents, and no checks of the repository
   --rewrite   as --fast, and text tests write their expected output anew; read the diff
@@ -37,7 +38,8 @@ const IS_CI = process.env['CI'] === 'true'
 
 const flag = { type: 'boolean', default: false } as const
 const FLAGS = {
-  long: flag, gate: flag, changed: flag, fast: flag, rewrite: flag, resume: flag, list: flag, record: flag
+  long: flag, gate: flag, release: flag, changed: flag, fast: flag, rewrite: flag, resume: flag, list: flag,
+  record: flag
 }
 type Options = Readonly<Record<keyof typeof FLAGS, boolean>>
 
@@ -54,7 +56,7 @@ interface Selection {
 }
 
 /** @throws {Error} for wrong arguments */
-function select ({ long, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
+function select ({ long, release, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
   const isWanted = (file: string): boolean => !(fast || rewrite) || !(usesAgents(file) || file === REPOSITORY_TEST)
   if (words.length > 0 && !changed) {
     const paths = words.map(fromRoot)
@@ -68,15 +70,16 @@ function select ({ long, changed, fast, rewrite }: Options, words: readonly stri
   const all = findTests(root, []).filter(isWanted)
   const paths = changed ? changedPaths(root, words[0] ?? 'HEAD') : []
   const reached = changed ? reachedTests(root, all, paths) : all.filter(file => file !== REPOSITORY_TEST)
-  const files = reached.filter(file => long ? isLong(file) : !isLong(file) || isOfChangedRole(file, paths))
+  const suite = release ? 'release' : long ? 'long' : 'quick'
+  const files = reached.filter(file => suiteOf(file) === suite || (!long && isOfChangedRole(file, paths)))
   const command = ['npm run test:long', ...changed ? ['-- --changed', ...words] : []].join(' ')
-  const left = long ? 0 : reached.length - files.length
+  const left = long ? 0 : reached.filter(file => suiteOf(file) === 'long' && !files.includes(file)).length
   return { files, advice: left === 0 ? [] : [`to run the ${left} files of long tests too:\n  ${command}`] }
 }
 
-function selectGate ({ changed, fast, rewrite }: Options, words: readonly string[]): Selection {
-  if (words.length > 0 || changed || fast || rewrite) throw new Error('the gate chooses its files itself')
-  const long = findTests(root, []).filter(isLong)
+function selectGate ({ release, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
+  if (words.length > 0 || release || changed || fast || rewrite) throw new Error('the gate chooses its files itself')
+  const long = findTests(root, []).filter(file => suiteOf(file) === 'long')
   const { day, paths } = recentChanges(root)
   const gate = chooseGate({ files: long, reached: reachedTests(root, long, paths), day, durations })
   const files = Object.values(gate).flat()

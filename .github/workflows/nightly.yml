@@ -15,6 +15,12 @@ jobs:
     with:
       command: npm run test:long -- --shard ${{ matrix.shard }}
 
+  # So a broken upgrade shows before the day of a release.
+  older-releases:
+    uses: ./.github/workflows/debian.yml
+    with:
+      command: npm run test:release
+
   # Each night has another seed, and a repeated run has the same.
   mixed:
     uses: ./.github/workflows/debian.yml
@@ -31,3 +37,15 @@ jobs:
       - uses: actions/setup-node@v6
         with: { node-version: 24 }
       - run: npm audit
+
+  # New versions appear without a commit too.
+  outdated:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v6
+        with: { fetch-depth: 0, persist-credentials: false }
+      - uses: actions/setup-node@v6
+        with: { node-version: 24 }
+      - run: npm ci --ignore-scripts
+      - run: npm run outdated

@@ -9,6 +9,10 @@ jobs:
     uses: ./.github/workflows/debian.yml
     with: { command: .ci/run }
 
+  older-releases:
+    uses: ./.github/workflows/debian.yml
+    with: { command: 'npm run test:release' }
+
   packages:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -27,7 +31,7 @@ jobs:
 
   # The only job that may write. It runs no code of the repository or of its dependencies.
   draft:
-    needs: [gate, packages]
+    needs: [gate, older-releases, packages]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:

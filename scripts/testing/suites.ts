@@ -1,6 +1,7 @@
 /**
- * The two suites. `npm test` takes about seven minutes on two slow cores, with its installs; `npm run test:long` has
- * every other file. A new scenario is long, and a new test of a package is quick, unless it is listed here. Pure.
+ * The three suites. `npm test` takes about seven minutes on two slow cores, with its installs. `npm run test:release`
+ * has the live upgrades from older releases, and `npm run test:long` every other file. A new scenario is long, and a
+ * new test of a package is quick, unless it is listed here. Pure.
  */
 
 import { folderOfPackage } from '../workspaces.ts'
@@ -74,6 +75,7 @@ const WAITING: readonly string[] = [
     hypervisor/backups/backup-jobs hypervisor/volumes/protected-volumes hypervisor/standbys/standby-transfers
     hypervisor/standbys/forged-streams hypervisor/guests/rest hypervisor/containers/copy-delete`),
   ...inPackage('role-backup', 'store'),
+  'scripts/test/outdated.test.ts',
   ...inPackage('role-nginx', `balancing/slow-paths balancing/slow-path-rules balancing/bad-instances
     replay/calibration clusters/clusters balancing/ejection balancing/groups shadow/shadows proxying/websockets
     proxying/logins`)
@@ -81,15 +83,27 @@ const WAITING: readonly string[] = [
 
 export const LONG_IN_PACKAGES: readonly string[] = [...WAITING, ...COMPUTING, ...WITH_MORE_PROGRAMS]
 
+/** Whether a file is too slow for `npm test`. The files of `npm run test:release` are too. */
 export const isLong = (file: string): boolean =>
   usesAgents(file) ? !QUICK_SCENARIOS.includes(file) : LONG_IN_PACKAGES.includes(file)
 
 const scenarios = (names: string): string[] => names.trim().split(/\s+/).map(name => `test/${name}.test.ts`)
 
+/** The long suite opens a data directory of each of these releases instead. */
+export const BEFORE_RELEASE: readonly string[] = scenarios(`
+  upgrade/first-release upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/fifth-release
+`)
+
+export type Suite = 'quick' | 'long' | 'release'
+
+export const suiteOf = (file: string): Suite =>
+  BEFORE_RELEASE.includes(file) ? 'release' : isLong(file) ? 'long' : 'quick'
+
 /** They check how soon something happens, or that a timeout does not fire, so other files must not delay them. */
 export const ABOUT_TIMING: readonly string[] = scenarios(`
   cluster/degraded faults/partitions faults/stopped-leader faults/stuck-disk
-  upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/fifth-release upgrade/previous-release
+  upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/fifth-release upgrade/sixth-release
+  upgrade/previous-release
 `)
 
 export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)
@@ -97,7 +111,7 @@ export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)
 /** Files and folders. The upgrade from the previous release also restores a backup and promotes a standby. */
 export const ALWAYS_IN_GATE: readonly string[] = [
   'test/security/', ...inPackage('sim', 'simulations'), ...scenarios(`
-    upgrade/first-release upgrade/previous-release
+    upgrade/data-directories upgrade/previous-release
     faults/failing-sync faults/frozen-disk faults/full-disk faults/full-disk-restart faults/full-disk-roles
     faults/partitions faults/power-cut faults/role-holders faults/stopped-leader faults/stuck-disk faults/wrong-clock
     faults/mixed faults/calendar faults/consumers

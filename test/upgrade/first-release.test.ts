@@ -140,7 +140,7 @@ async function stateOn (name: Name): Promise<unknown> {
     epochs: pick((await json(name, ['epoch', 'history'])).items, ['epoch', 'reason']),
     tasks: pick((await json(name, ['task', 'list', '--all'])).items, ['id', 'state']),
     members: pick((await json(name, ['member', 'list'])).items.filter(isFirst).sort(byName), ['id', 'name', 'tags']),
-    config: (await json(name, ['config', 'get', 'members.failed'])).item
+    config: pick((await json(name, ['config', 'get', 'members.failed'])).items, ['key', 'value'])
   }
 }
 

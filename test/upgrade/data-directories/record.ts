@@ -1,0 +1,142 @@
+/**
+ * `npm run record:data -- [VERSION...]`: lets earlier releases write the archives of this folder again. Each has the
+ * data directory of a single voter, with a snapshot and a log after it, the code of a team's role, and what the release
+ * has shown of its data.
+ *
+ * Needs root and the git history. Runs agents, cp and tar.
+ */
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { homedir, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expectOk, until } from '../../support/fleet.ts'
+import { oldRelease, RELEASES, type Version } from '../../support/old-release.ts'
+import { archiveOf, HOME, hasAccessControl, RECORDED, type Recorded, SECRET, StoredNode } from './stored-node.ts'
+
+/** An idle agent takes a snapshot once a thousand entries have come. */
+const EVENTS_BEFORE_SNAPSHOT = 1_000
+/** These files have paths of the machine, and no agent reads them. */
+const LEFT_OUT = ['agent.log', 'compile-cache']
+
+/** As a team wrote it for the first release. */
+const roleFor = (version: Version): string => `import { writeFile } from 'node:fs/promises'
+import { defineRole } from '@hivemind/role'
+import { z } from 'zod'
+
+export const role = defineRole({
+  name: 'greeter', version: '1.0.0', holders: 'every',
+  watches: { resources: ['guest'] },${hasAccessControl(version) ? "\n  secrets: ['token']," : ''}
+  config: z.object({ word: z.string() }),
+  select: ({ resources }) => resources.map(({ name }) => name).sort(),
+  reconcile: (guests, { config }) =>
+    writeFile('${HOME}/greetings', guests.map(name => config.word + ' ' + name).join()),
+  actions: {
+    reveal: {
+      input: z.object({}),
+      run: async (_, { secret }) => await writeFile('${HOME}/secret', await secret?.('token') ?? '')
+    }
+  }
+})
+`
+
+async function append (node: StoredNode, payloads: readonly unknown[]): Promise<void> {
+  await node.type('log append --type counted -', { input: payloads.map(one => JSON.stringify(one)).join('\n') })
+}
+
+/** What the snapshot will have. */
+async function fillState (node: StoredNode, version: Version): Promise<void> {
+  mkdirSync(join(node.folder, 'greeter'))
+  writeFileSync(join(node.folder, 'greeter/index.ts'), roleFor(version))
+  if (hasAccessControl(version)) {
+    await node.type('secret set token --roles greeter', { input: 'its first value' })
+    await node.type('person add ann --permission admin')
+  }
+  for (const line of [
+    'kind define server {"type":"object","required":["ip"],"properties":{"ip":{"type":"string","key":"ip"}}}',
+    'resource create server web-1 -d {"ip":"10.0.0.5"} --parent a --tags zone=ams',
+    'resource create guest ada -d {"languages":["en","日本語"],"height":1.65,"title":null}',
+    'resource create guest gone',
+    'key claim port-a/8080 --holder shop',
+    'config set members.failed remove-after=72h',
+    'join-token create --uses 5 --ttl 30d',
+    'role enable host',
+    'role enable dns --config {"zone":"hive.test","listen":"127.0.0.1:7453"}',
+    `role enable ${HOME}/greeter --config {"word":"hello"}`,
+    'epoch bump --reason second --yes'
+  ]) await node.type(line)
+  // `role enable` of the first releases returns before the role is ready.
+  for (const line of ['service register web --port 8080', 'dns set www.hive.test A 192.0.2.7'])
+    await until(line, async () => expectOk(await node.attempt(line.split(' '))))
+}
+
+/** What only the log will have. @returns an access token */
+async function changeState (node: StoredNode, version: Version): Promise<string | null> {
+  await append(node, [{ text: 'after the snapshot: ü€😀', list: [1.5, null, true] }])
+  for (const line of [
+    'resource change server/web-1 -d {"ip":"10.0.0.6"}',
+    'resource create guest grace',
+    'resource remove guest/gone --yes',
+    'node tag a zone=ams ssd',
+    'cron add monthly @monthly greeter reveal --catch-up skip'
+  ]) await node.type(line)
+  await node.type('task run greeter reveal')
+  if (!hasAccessControl(version)) return null
+  await node.type('secret set token --roles greeter', { input: SECRET })
+  return (await node.type('access-token create laptop --person ann --permission operator')).trim()
+}
+
+async function write (node: StoredNode, version: Version): Promise<Recorded> {
+  const snapshots = (): number =>
+    readFileSync(join(node.folder, 'data/agent.log'), 'utf8').split('snapshot taken').length - 1
+  let recorded: Recorded
+  await node.type('init --name a --cluster stored --listen 127.0.0.1:7400 --wait 3m')
+  try {
+    await fillState(node, version)
+    await append(node, Array.from({ length: EVENTS_BEFORE_SNAPSHOT }, (_, at) => at + 1))
+    await until('a snapshot', () => snapshots() === 1)
+    const accessToken = await changeState(node, version)
+    recorded = { lists: await node.lists(version), history: await node.history(), accessToken, atMs: Date.now() }
+  } finally {
+    await node.type('agent stop')
+  }
+  if (snapshots() !== 1) throw new Error('a second snapshot has left no entries that only the log has')
+  return recorded
+}
+
+/** @throws {Error} if a file names a folder of this machine */
+function checkPaths (folder: string, paths: readonly string[]): void {
+  const patterns = paths.flatMap(path => ['-e', `${realpathSync(path)}/`])
+  const { status, stdout } = spawnSync('grep', ['-rlF', ...patterns, folder], { encoding: 'utf8' })
+  if (status !== 1) throw new Error(`these files have one of the paths ${paths.join(', ')}:\n${stdout}`)
+}
+
+async function record (version: Version, scratch: string): Promise<void> {
+  const old = oldRelease(RELEASES[version])
+  if (old === null) throw new Error(`the history does not contain release ${version}`)
+  const [written, packed] = [join(scratch, 'written'), join(scratch, 'packed')]
+  mkdirSync(written)
+  const recorded = await write(new StoredNode(written, old.hivemind), version)
+  writeFileSync(join(written, 'recorded.json'), JSON.stringify(recorded))
+  for (const name of LEFT_OUT) rmSync(join(written, 'data', name), { recursive: true, force: true })
+  // The role must write these again under the agent that is tested.
+  for (const name of ['greetings', 'secret']) rmSync(join(written, name), { force: true })
+  // The log reserves its space with zeros.
+  execFileSync('cp', ['--archive', '--sparse=always', written, packed])
+  checkPaths(packed, [old.root, join(import.meta.dirname, '../../..'), scratch, homedir()])
+  const form = ['--gzip', '--sparse', '--sort=name']
+  execFileSync('tar', ['--create', ...form, '--file', archiveOf(version), '-C', packed, '.'])
+}
+
+const wanted = process.argv.slice(2)
+const unknown = wanted.filter(word => !RECORDED.some(version => version === word))
+if (unknown.length > 0) throw new Error(`expected some of ${RECORDED.join(', ')}, found ${unknown.join(', ')}`)
+
+for (const version of RECORDED.filter(one => wanted.length === 0 || wanted.includes(one))) {
+  const scratch = mkdtempSync(join(tmpdir(), 'hm-'))
+  try {
+    await record(version, scratch)
+    process.stdout.write(`wrote ${archiveOf(version)}\n`)
+  } finally {
+    rmSync(scratch, { recursive: true })
+  }
+}
