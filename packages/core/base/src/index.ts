@@ -13,7 +13,7 @@ export { errors as sharedErrors } from './errors.ts'
 export * from './hash.ts'
 export * from './ids.ts'
 export {
-  type HostPort, ipFamily, parseHost, parseHostPort, parsePeerAddress, parsePort, withPort
+  canonicalIp, type HostPort, ipFamily, parseHost, parseHostPort, parsePeerAddress, parsePort, sourceOf, withPort
 } from './input/address.ts'
 export { escapeControls } from './input/control-characters.ts'
 export { didYouMean, nearest } from './input/did-you-mean.ts'

@@ -1,6 +1,7 @@
 /**
  * Shares: how much of a limited thing one caller gets, so that no token can use up what others need. Work in progress
- * has fixed shares. Of what is stored, a token may have more than its share while much is free. Pure.
+ * has fixed shares. Of what is stored, a token may have more than its share while much is free. Callers without a token
+ * are told apart by their source address. Pure.
  */
 import { errorFactory, HivemindError } from './error.ts'
 import { errors } from './errors.ts'
@@ -83,6 +84,57 @@ function add (counts: Map<string, number>, key: string, change: number): void {
   const count = (counts.get(key) ?? 0) + change
   if (count === 0) counts.delete(key)
   else counts.set(key, count)
+}
+
+/** Items by their source, such as connections by address. A source with many items gets no more turns than others. */
+export class FairQueue<Item> {
+  /** The source whose turn is next comes first, and so does the oldest item of each. */
+  readonly #bySource = new Map<string, Item[]>()
+  readonly #sources = new Map<Item, string>()
+
+  get size (): number { return this.#sources.size }
+  has (item: Item): boolean { return this.#sources.has(item) }
+  items (): Iterable<Item> { return this.#sources.keys() }
+  countOf (source: string): number { return this.#bySource.get(source)?.length ?? 0 }
+
+  add (item: Item, source: string): void {
+    const items = this.#bySource.get(source) ?? []
+    items.push(item)
+    this.#bySource.set(source, items)
+    this.#sources.set(item, source)
+  }
+
+  delete (item: Item): void {
+    const source = this.#sources.get(item)
+    if (source === undefined) return
+    const items = this.#bySource.get(source) ?? []
+    items.splice(items.indexOf(item), 1)
+    if (items.length === 0) this.#bySource.delete(source)
+    this.#sources.delete(item)
+  }
+
+  /** Remove the newest item of the source whose turn it is. Under overload, the oldest ones are about to time out. */
+  take (): Item | undefined {
+    const [next] = this.#bySource
+    if (next === undefined) return undefined
+    const [source, items] = next
+    const item = items.pop() as Item
+    this.#sources.delete(item)
+    this.#bySource.delete(source)
+    if (items.length > 0) this.#bySource.set(source, items)
+    return item
+  }
+
+  /**
+   * The oldest item of the source that has the most. A source that floods thus loses its own items.
+   *
+   * @param moreThan - sources with no more items than this are spared
+   */
+  nextToEvict (moreThan = 0): Item | undefined {
+    let most: readonly Item[] = []
+    for (const items of this.#bySource.values()) if (items.length > most.length) most = items
+    return most.length > moreThan ? most[0] : undefined
+  }
 }
 
 /** Something that the cluster stores, with the amounts after a change that needs more of it. */

@@ -8,6 +8,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { text as readText } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as delay } from 'node:timers/promises'
+import { AnonymousConnections } from '@hivemind/system'
 import type { BootReports } from './boot-reports.ts'
 
 export interface PackageFile { readonly path: string, readonly sha256: string, readonly bytes: number }
@@ -29,12 +30,14 @@ const RETRY_SECONDS = 5
 const HEADER_MS = 10_000
 /** A client that reads nothing for this time is disconnected. */
 const IDLE_MS = 30_000
-const CONNECTIONS_MAX = 200
+/** Connections without a download. Downloads have a limit of their own. */
+const WAITING_MAX = 200
 const REPORT_BYTES_MAX = 1_024
 
 export class PackageServer {
   readonly #options: PackageServerOptions
   readonly #server: Server
+  readonly #waiting = new AnonymousConnections({ connections: WAITING_MAX, ms: IDLE_MS })
   #downloads = 0
 
   constructor (options: PackageServerOptions) {
@@ -45,7 +48,7 @@ export class PackageServer {
         if (request.method === 'POST') this.#takeReport(request, response)
         else void this.#answer(request, response)
       })
-    this.#server.maxConnections = CONNECTIONS_MAX
+    this.#server.on('connection', socket => this.#waiting.add(socket))
     this.#server.setTimeout(IDLE_MS)
   }
 
@@ -64,7 +67,8 @@ export class PackageServer {
     this.#server.closeAllConnections()
   }
 
-  async #answer ({ method, url, headers: { range } }: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #answer (request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { method, url, headers: { range }, socket } = request
     const { downloads, bytesPerSecond } = this.#options
     const file = method === 'GET' ? this.#find(url) : null
     if (file === null) return void response.writeHead(404).end()
@@ -74,6 +78,7 @@ export class PackageServer {
     const start = firstByte(range)
     if (start >= bytes) return void response.writeHead(416, { 'content-range': `bytes */${bytes}` }).end()
     this.#downloads++
+    this.#waiting.recognise(socket)
     response.writeHead(start === 0 ? 200 : 206, {
       'content-type': 'application/octet-stream', 'content-length': bytes - start, 'accept-ranges': 'bytes',
       ...start === 0 ? {} : { 'content-range': `bytes ${start}-${bytes - 1}/${bytes}` }

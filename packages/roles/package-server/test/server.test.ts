@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
+import { holdConnections } from '../../../../test/support/idle-connections.ts'
 import { until } from '../../../../test/support/until.ts'
 import { PackageServer } from '../src/server.ts'
 import { readPackage } from '../src/store.ts'
@@ -69,4 +70,10 @@ t.test('further downloads are told to come back, until a client has left', async
   t.equal(third.status, 200)
   await third.body?.cancel()
   await until(() => server.downloads === 0)
+})
+
+t.test('idle connections from one address do not keep a machine from its download', async t => {
+  const { server, url } = await start(t)
+  await holdConnections(t, { host: '127.0.0.1', port: server.port, localAddress: '127.0.0.2' }, 300)
+  t.ok(Buffer.from(await (await fetch(`${url}/${SHA256}`)).arrayBuffer()).equals(BYTES))
 })

@@ -12,6 +12,7 @@ export {
   expectWritable, type ReplaceOptions, readIfAny, removeDurably, renameDurably, replaceFile, replaceFileSync,
   syncDirectory, syncFile
 } from './files.ts'
+export { AnonymousConnections } from './listeners/anonymous-connections.ts'
 export { logTime, mergeByTime } from './log-order.ts'
 export {
   likelyCause, PROBE_OUTCOME, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe

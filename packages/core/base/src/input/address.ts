@@ -21,6 +21,22 @@ export function ipFamily (text: string): 0 | 4 | 6 {
   return address !== undefined && URL.canParse(`http://[${address}]`) ? 6 : 0
 }
 
+/** One spelling for each IP address. A socket for both families reports IPv4 as `::ffff:10.0.0.1`, which is undone. */
+export function canonicalIp (address: string): string {
+  if (ipFamily(address) !== 6) return address
+  const [before = [], after = []] = new URL(`http://[${address.replace(/%.*/, '')}]`).hostname.slice(1, -1).split('::')
+    .map(part => part === '' ? [] : part.split(':'))
+  const groups = [...before, ...Array<string>(8 - before.length - after.length).fill('0'), ...after]
+  if (groups.slice(0, 6).join(':') !== '0:0:0:0:0:ffff') return groups.join(':')
+  return groups.slice(6).map(group => Number.parseInt(group, 16)).flatMap(bits => [bits >> 8, bits & 0xff]).join('.')
+}
+
+/** What limits on clients count by: the IPv4 address, or the /64 of IPv6, since one host has all of that. */
+export function sourceOf (address: string): string {
+  const canonical = canonicalIp(address)
+  return canonical.includes(':') ? `${canonical.split(':', 4).join(':')}::/64` : canonical
+}
+
 /** `host:port`, with brackets around an IPv6 address. */
 export const withPort = (host: string, port: number | string): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`

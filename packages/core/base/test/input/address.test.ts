@@ -2,7 +2,9 @@
 import { isIP } from 'node:net'
 import fc from 'fast-check'
 import t from 'tap'
-import { ipFamily, parseHost, parseHostPort, parsePeerAddress, withPort } from '../../src/index.ts'
+import {
+  canonicalIp, ipFamily, parseHost, parseHostPort, parsePeerAddress, sourceOf, withPort
+} from '../../src/index.ts'
 
 const RUNS = { seed: 1, numRuns: Number(process.env['RUNS'] ?? 2_000) }
 
@@ -58,4 +60,18 @@ t.test('any address is read again; any other text is an error', async () => {
       t.type(error, SyntaxError)
     }
   }), RUNS)
+})
+
+t.test('a client is counted by its IPv4 address, or by its /64 of IPv6', async t => {
+  for (const [address, canonical, source] of [
+    ['192.0.2.1', '192.0.2.1', '192.0.2.1'],
+    ['::ffff:192.0.2.1', '192.0.2.1', '192.0.2.1'],
+    ['::FFFF:c000:201', '192.0.2.1', '192.0.2.1'],
+    ['2001:DB8::1', '2001:db8:0:0:0:0:0:1', '2001:db8:0:0::/64'],
+    ['2001:0db8:0:1:2:3:4:5', '2001:db8:0:1:2:3:4:5', '2001:db8:0:1::/64'],
+    ['1::4:5:6:7:8', '1:0:0:4:5:6:7:8', '1:0:0:4::/64'],
+    ['fe80::1%eth0', 'fe80:0:0:0:0:0:0:1', 'fe80:0:0:0::/64'],
+    ['::', '0:0:0:0:0:0:0:0', '0:0:0:0::/64'],
+    ['', '', '']
+  ] as const) t.same([canonicalIp(address), sourceOf(address)], [canonical, source], address)
 })

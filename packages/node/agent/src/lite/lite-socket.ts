@@ -7,12 +7,13 @@ import { createServer, type Socket } from 'node:net'
 import { dirname } from 'node:path'
 import { LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET } from '@hivemind/base'
 import { settingOf } from '@hivemind/control'
+import { AnonymousConnections } from '@hivemind/system'
 import { isDeleted, listenUnix } from '../http/listeners/sockets.ts'
 import type { Logger } from '../os/logging.ts'
 import type { LocalNode } from '../status/local-node.ts'
 
-const CONNECTIONS_MAX = 64
-const CONNECTION_MS = 3_000
+/** A new connection closes the oldest one, so that an account cannot hold all places. */
+const LIMITS = { connections: 64, ms: 3_000 } as const
 /** However often accounts ask, the voters are asked only once in this time. */
 const FRESH_MS = 1_000
 
@@ -24,6 +25,7 @@ export class LiteSocket {
   readonly #node: LocalNode
   readonly #log: Pick<Logger, 'warn'>
   readonly #server = createServer({ pauseOnConnect: true }, socket => this.#answer(socket))
+  readonly #connections = new AnonymousConnections(LIMITS)
   /** Null unless this agent has opened the socket, and still wants it. */
   #path: string | null = null
   #last: { readonly atMs: number, readonly json: Promise<string> } | null = null
@@ -31,7 +33,6 @@ export class LiteSocket {
   constructor (node: LocalNode, log: Pick<Logger, 'warn'>) {
     this.#node = node
     this.#log = log
-    this.#server.maxConnections = CONNECTIONS_MAX
   }
 
   /** Never rejects: the agent also works without this socket. */
@@ -62,8 +63,7 @@ export class LiteSocket {
 
   #answer (socket: Socket): void {
     const close = (): void => void socket.destroy()
-    const timer = setTimeout(close, CONNECTION_MS).unref()
-    socket.on('error', close).on('close', () => clearTimeout(timer))
+    this.#connections.add(socket.on('error', close))
     this.#json().then(json => socket.end(`${json}\n`, close), close)
   }
 

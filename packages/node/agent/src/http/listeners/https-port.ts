@@ -8,8 +8,8 @@ import type { AddressInfo, BlockList } from 'node:net'
 import type { SecureContext, TLSSocket } from 'node:tls'
 import { pinProtocol } from '@hivemind/api/endpoint'
 import { HivemindError, parseHostPort, withPort } from '@hivemind/base'
+import { AnonymousConnections } from '@hivemind/system'
 import type { Log } from '../../os/logging.ts'
-import { AnonymousConnections } from './anonymous-connections.ts'
 import { certificatesIn, type KeyPair, pinOf, readKeyPair } from './https-certificate.ts'
 import {
   type HttpsSettings, isWithin, networksOf, readHttpsSettings, type SettingsDirectory, wasTurnedOff, writeHttpsSettings
@@ -31,6 +31,8 @@ const LIMITS = {
 } as const satisfies ServerOptions
 /** Each connection takes a socket and some 50 kB. */
 const CONNECTIONS_MAX = 2_048
+/** For connections on which no valid token has arrived yet. */
+const ANONYMOUS_LIMITS = { connections: 256, ms: 10_000 } as const
 
 export interface HttpsPortOptions {
   readonly directory: SettingsDirectory
@@ -62,7 +64,7 @@ interface Opened {
 
 export class HttpsPort {
   readonly #options: HttpsPortOptions
-  readonly #anonymous = new AnonymousConnections()
+  readonly #anonymous = new AnonymousConnections(ANONYMOUS_LIMITS)
   #opened: Opened | null = null
   /** Set while the port should be open and is not. */
   #failed: { readonly settings: HttpsSettings, readonly problem: string } | null = null

@@ -5,9 +5,11 @@ import { createReadStream } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer, type Server } from 'node:https'
+import type { Socket } from 'node:net'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
+import { AnonymousConnections } from '@hivemind/system'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { dataRanges } from '../os/data-ranges.ts'
 import { packTree } from '../os/tar.ts'
@@ -30,7 +32,9 @@ export interface OfferedDisks {
 /** Sends the answer to a request. The signal closes the connection, however slowly the other node reads. */
 export type SendStream = (content: AsyncIterable<Buffer>, signal: AbortSignal) => Promise<void>
 
-const CONNECTIONS_MAX = 256
+/** Connections that have not proved the key yet. */
+const ANONYMOUS_LIMITS = { connections: 128, ms: IDLE_MS } as const
+const CONNECTIONS_MAX = 256 + ANONYMOUS_LIMITS.connections
 const OFFER_MS = 1_000
 
 /** Finds what this node offers to others. */
@@ -48,6 +52,7 @@ class NotHere extends Error {}
 
 export function makeFileServer (files: ServedFiles, key: () => Buffer | null): Server {
   const provenKeys = new WeakMap<object, Buffer | null>()
+  const anonymous = new AnonymousConnections(ANONYMOUS_LIMITS)
   const options = serverOptions(socket => {
     provenKeys.set(socket, key())
     return key()
@@ -56,12 +61,14 @@ export function makeFileServer (files: ServedFiles, key: () => Buffer | null): S
     // A connection may outlive its key, and a resumed TLS session has proved none.
     const proven = provenKeys.get(request.socket)
     if (!proven || key()?.equals(proven) !== true) return void response.destroy()
+    anonymous.recognise(request.socket)
     answer(request, response, files).catch((error: Error) => {
       if (response.headersSent || response.destroyed) return void response.destroy()
       const isMissing = error instanceof NotHere || (error as NodeJS.ErrnoException).code === 'ENOENT'
       response.writeHead(isMissing ? 404 : 500, { 'content-type': 'text/plain' }).end(error.message)
     })
   })
+  server.on('connection', socket => anonymous.add(socket as Socket))
   server.maxConnections = CONNECTIONS_MAX
   server.headersTimeout = IDLE_MS
   server.timeout = IDLE_MS // A client that reads nothing for so long has stopped.

@@ -1,10 +1,11 @@
-/** What the two ends of a stream for a standby learn about its end. */
+/** What the two ends of a stream for a standby learn about its end, and that strangers cannot keep it from starting. */
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { PassThrough, type Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
+import { holdConnections } from '../../../../../../test/support/idle-connections.ts'
 import { FileClient } from '../../../src/hypervisor/transfer/file-client.ts'
 import { makeFileServer } from '../../../src/hypervisor/transfer/file-server.ts'
 import { deriveKey } from '../../../src/hypervisor/transfer/protocol.ts'
@@ -13,7 +14,9 @@ import { requestPath } from '../../../src/hypervisor/transfer/standby-protocol.t
 const [HOST, KEY] = ['127.0.0.1', deriveKey(Buffer.from('secret'), 'files')]
 
 /** A stream whose first bytes are on their way. `sent` is what the sender learns. */
-async function begin (t: Test): Promise<{ content: PassThrough, received: Readable, sent: Promise<void> }> {
+async function begin (
+  t: Test, idleConnections = 0
+): Promise<{ content: PassThrough, received: Readable, sent: Promise<void> }> {
   const [content, { promise: sent, resolve }] = [new PassThrough(), Promise.withResolvers<void>()]
   const server = makeFileServer({
     imageFile: () => null, disksOf: () => null, log: () => {},
@@ -23,11 +26,9 @@ async function begin (t: Test): Promise<{ content: PassThrough, received: Readab
     }
   }, () => KEY)
   await once(server.listen(0, HOST), 'listening')
-  const client = new FileClient(
-    { host: HOST, port: (server.address() as AddressInfo).port },
-    KEY,
-    new AbortController().signal
-  )
+  const to = { host: HOST, port: (server.address() as AddressInfo).port }
+  await holdConnections(t, { ...to, localAddress: '127.0.0.2' }, idleConnections)
+  const client = new FileClient(to, KEY, new AbortController().signal)
   t.teardown(() => {
     client.close()
     server.close()
@@ -48,4 +49,10 @@ t.test('the receiver of a stream that breaks off says so', async t => {
   const { content, received } = await begin(t)
   content.destroy(new Error('its snapshot was given up'))
   await t.rejects(text(received), { code: 'ECONNRESET', message: /before all had arrived/ })
+})
+
+t.test('idle connections from another address do not keep a node out', async t => {
+  const { content, received } = await begin(t, 400)
+  content.end()
+  t.equal(await text(received), 'changes')
 })
