@@ -29,7 +29,9 @@ export async function createNode (options: NetOptions, connectionGater: Connecti
     start: false,
     privateKey: privateKeyOf(options.identity.privateKeyBytes),
     addresses: { listen: options.listen.map(text => toMultiaddr(text).toString()) },
-    transports: [tcp({ dialOpts: { noDelay: true }, listenOpts: { noDelay: true } })],
+    transports: [
+      tcp({ dialOpts: { noDelay: true }, listenOpts: { noDelay: true }, backlog: NET_LIMITS.listenBacklog })
+    ],
     connectionEncrypters: (options.encryption ?? ENCRYPTION_DEFAULT).map(name => ENCRYPTERS[name]),
     streamMuxers: [yamux({
       enableKeepAlive: true, // Its first ping measures the round trip, from which yamux sizes its windows.
@@ -46,8 +48,9 @@ export async function createNode (options: NetOptions, connectionGater: Connecti
     connectionMonitor: { enabled: false, abortConnectionOnPingFailure: false },
     connectionManager: {
       maxConnections: NET_LIMITS.connectionsMax,
-      inboundConnectionThreshold: NET_LIMITS.inboundPerSecondMax,
-      maxIncomingPendingConnections: NET_LIMITS.inboundPerSecondMax,
+      // These two refuse whoever comes last, also a member. `handshake-queue.ts` has limits that are fair.
+      inboundConnectionThreshold: Infinity,
+      maxIncomingPendingConnections: Infinity,
       inboundUpgradeTimeout: strangerTimeoutMs,
       inboundStreamProtocolNegotiationTimeout: NET_LIMITS.strangerTimeoutMs,
       outboundStreamProtocolNegotiationTimeout: NET_LIMITS.streamOpenTimeoutMs,

@@ -91,7 +91,7 @@ class Libp2pNet implements Net {
   }
 
   async #start (): Promise<void> {
-    const node = await createNode({ ...this.#options, listen: this.#listen }, connectionGate(() => this.#peers))
+    const node = await createNode({ ...this.#options, listen: this.#listen }, connectionGate(this.#peers))
     node.addEventListener('connection:open', ({ detail }) => this.#onConnection(detail))
     node.addEventListener('connection:close', ({ detail }) => this.#onDisconnection(node, detail))
     await this.#handleProtocols(node)

@@ -4,8 +4,22 @@ import { LIMITS } from '@hivemind/base'
 export const NET_LIMITS = {
   /** How long a stranger may stay: the handshake, and one join request. */
   strangerTimeoutMs: 5_000,
-  /** Strangers connected at once. More are refused after the handshake. */
+  /** Inbound connections of strangers after their handshakes. */
   strangersMax: 64,
+  /** Inbound connections that wait for their handshake: one for each member of a large cluster, and as many more. */
+  waitingMax: 1_024,
+  /** What such a connection may send. Clients name their encryption in some 40 bytes, and wait for the answer. */
+  waitingBytesMax: 8 * 1024,
+  /** How long it may wait. The rest of the client's `dialTimeoutMs` is for the handshake. */
+  handshakeWaitMsMax: 3_000,
+  /** The least time between the beginnings of two inbound handshakes. It limits what strangers cost. */
+  handshakeIntervalMs: 10,
+  /** Iterations of the event loop between two handshakes or dials. Each can accept one connection. */
+  yieldIterations: 16,
+  /** They end early on a node that is busy with other work, or it would hardly connect any more. */
+  yieldMsMax: 100,
+  /** Connections that the kernel holds until we accept them. It ignores further ones, also those of members. */
+  listenBacklog: 4_096,
   /** Frames that a peer may send before it is admitted: it may learn of its admission before we do. More is hostile. */
   unadmittedFramesMax: 10_000,
   /** How long the connection of our own join request waits for the peer to become admitted. */
@@ -113,7 +127,5 @@ export const NET_LIMITS = {
   /** Beyond this libp2p closes connections without an error, also those of members. */
   connectionsMax: LIMITS.connectionsMax,
   /** Both ends dial at once, bulk transfers have their own connection, a restart overlaps. More is hostile. */
-  connectionsPerPeerMax: 8,
-  /** New connections per second from one address: many nodes may share a NAT or a test host. */
-  inboundPerSecondMax: 100
+  connectionsPerPeerMax: 8
 } as const

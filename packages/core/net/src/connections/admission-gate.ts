@@ -3,15 +3,15 @@
  */
 import { type NodeId, nodeId } from '@hivemind/base'
 import type { Connection, ConnectionGater, Stream } from '@libp2p/interface'
-import { NET_LIMITS } from '../limits.ts'
 import type { NetEvents } from '../net.ts'
+import { HandshakeQueue } from './handshake-queue.ts'
 import type { Peer, PeerConnections } from './peer-connections.ts'
 
-/** Refuses strangers after the handshake when too many are connected. Admitted peers always get in. */
-export const connectionGate = (peers: () => PeerConnections): ConnectionGater => ({
-  denyInboundEncryptedConnection: peer =>
-    !peers().isAdmitted(nodeId(peer.toString())) && peers().strangersConnected() >= NET_LIMITS.strangersMax
-})
+/** Lets each inbound connection wait for its turn before the handshake. */
+export function connectionGate (peers: PeerConnections): ConnectionGater {
+  const handshakes = new HandshakeQueue(host => peers.isMemberHost(host))
+  return { denyInboundConnection: async connection => !await handshakes.wait(connection) }
+}
 
 /** @returns the peer of a new inbound stream; undefined if it is not admitted, in which case the stream is reset */
 export function admittedPeer (

@@ -3,13 +3,14 @@
  *
  * Strangers are connected too, for a short time: they can send a join request.
  */
-import { type NodeId, nodeId } from '@hivemind/base'
+import { canonicalIp, type NodeId, nodeId, parsePeerAddress } from '@hivemind/base'
 import type { Connection } from '@libp2p/interface'
 import { splitAddress } from '../addresses.ts'
 import { NET_LIMITS } from '../limits.ts'
 import type { FrameProtocol, NetEvents, PeerCounters, PeerOptions } from '../net.ts'
 import { newCounters } from './counters.ts'
 import { FrameSender } from './frame-sender.ts'
+import { StrangerConnections } from './stranger-connections.ts'
 
 /** Where frames of one protocol come from: a stream, or the frame transport of a connection. */
 export interface FrameSource {
@@ -44,24 +45,32 @@ export type OnDisconnected = (peer: Peer, isNew: boolean) => void
 
 const hostOf = ({ remoteAddr }: Connection): string => splitAddress(remoteAddr.toString()).host
 
+/** None for an invalid address, which the dialer reports. */
+function advertisedHost (address: string): string[] {
+  try { return [canonicalIp(parsePeerAddress(address).host)] } catch { return [] }
+}
+
 export class PeerConnections {
   readonly strangers: PeerCounters = newCounters()
   readonly #events: NetEvents
   readonly #peers = new Map<NodeId, Peer>()
   readonly #connections = new Map<NodeId, Set<Connection>>()
   readonly #onDisconnected: OnDisconnected
-  readonly #strangerTimeoutMs: number
+  readonly #strangerConnections: StrangerConnections
   /** Connections that are being closed. Nothing more is sent on them. */
   readonly #closing = new WeakSet<Connection>()
   /** Connections that the peer has replaced by a newer one. */
   readonly #superseded = new WeakSet<Connection>()
   #behindNat: ReadonlySet<NodeId> = new Set()
+  /** Computed when it is needed, because the peers change more often than connections arrive. */
+  #memberHosts: ReadonlySet<string> | undefined
   #stopped = false
   #revision = 0
 
   constructor (events: NetEvents, strangerTimeoutMs: number, onDisconnected: OnDisconnected) {
     this.#events = events
-    this.#strangerTimeoutMs = strangerTimeoutMs
+    this.#strangerConnections =
+      new StrangerConnections(strangerTimeoutMs, ({ remotePeer }) => this.isAdmitted(nodeId(remotePeer.toString())))
     this.#onDisconnected = onDisconnected
   }
 
@@ -119,17 +128,18 @@ export class PeerConnections {
     }
   }
 
-  /** The number of connected peers that are not admitted. */
-  strangersConnected (): number {
-    let count = 0
-    for (const id of this.#connections.keys()) if (!this.isAdmitted(id)) count++
-    return count
+  /** Whether an admitted peer advertises this IP address. @param host - in the form of `canonicalIp` */
+  isMemberHost (host: string): boolean {
+    this.#memberHosts ??= new Set([...this.#peers.values()]
+      .flatMap(({ options }) => options.admitted ? options.addresses.flatMap(advertisedHost) : []))
+    return this.#memberHosts.has(host)
   }
 
   setPeers (all: readonly PeerOptions[]): void {
     const wasEmpty = this.#peers.size === 0
     const added = new Set<Peer>()
     this.#revision++
+    this.#memberHosts = undefined
     for (const options of all) {
       const known = this.#peers.get(options.id)
       const peer = known ?? this.#add(options)
@@ -172,7 +182,7 @@ export class PeerConnections {
       return connection.abort(new Error('too many connections of one peer'))
     const peer = this.#peers.get(id)
     if (peer?.options.admitted === true) this.#refresh(peer)
-    else this.#limitStranger(id, connection)
+    else this.#strangerConnections.add(connection, hostOf(connection))
   }
 
   /** The peer has closed its end. libp2p may take longer to close the connection. */
@@ -259,13 +269,5 @@ export class PeerConnections {
   #disconnect (peer: Peer): void {
     if (peer.open) this.#close(peer)
     this.abort(peer.id, 'the peer is no longer admitted')
-  }
-
-  #limitStranger (id: NodeId, connection: Connection): void {
-    const { joinTimeoutMsMax, joinLingerMs } = NET_LIMITS
-    const ms = connection.direction === 'inbound' ? this.#strangerTimeoutMs : joinTimeoutMsMax + joinLingerMs
-    setTimeout(() => {
-      if (!this.isAdmitted(id)) connection.abort(new Error('the peer was not admitted in time'))
-    }, ms).unref()
   }
 }

@@ -4,6 +4,7 @@ import type { Libp2p } from 'libp2p'
 import { toMultiaddr } from '../addresses.ts'
 import { peerIdOf } from '../connections/admission-gate.ts'
 import type { Peer, PeerConnections } from '../connections/peer-connections.ts'
+import { yieldToListener } from '../connections/yield-to-listener.ts'
 import { errorOf } from '../errors.ts'
 import { NET_LIMITS } from '../limits.ts'
 import type { NetEvents } from '../net.ts'
@@ -20,6 +21,7 @@ export class PeerDialer {
   readonly #dials = new Map<NodeId, Dials>()
   /** Unwatched peers that are being dialled, and those that wait for their turn, in order. */
   readonly #unwatched = { dialling: new Set<NodeId>(), waiting: new Map<NodeId, Dials>() }
+  #isStartingDials = false
   #node: Libp2p | undefined
   #peers: PeerConnections | undefined
   readonly #stopping = new AbortController()
@@ -82,21 +84,25 @@ export class PeerDialer {
       dials.timer = undefined
       if (this.#peers?.find(id)?.options.watched !== false) return void this.#dial(id, dials)
       this.#unwatched.waiting.set(id, dials)
-      this.#dialWaiting()
+      void this.#dialWaiting()
     }, meanMs * (0.5 + Math.random()))
   }
 
-  #dialWaiting (): void {
+  async #dialWaiting (): Promise<void> {
+    if (this.#isStartingDials) return
+    this.#isStartingDials = true
     const { dialling, waiting } = this.#unwatched
     for (const [id, dials] of waiting) {
-      if (dialling.size >= NET_LIMITS.unwatchedDialsMax) return
+      if (dialling.size >= NET_LIMITS.unwatchedDialsMax) break
       waiting.delete(id)
       dialling.add(id)
       void this.#dial(id, dials).finally(() => {
         dialling.delete(id)
-        this.#dialWaiting()
+        void this.#dialWaiting()
       })
+      await yieldToListener()
     }
+    this.#isStartingDials = false
   }
 
   async #dial (id: NodeId, dials: Dials): Promise<void> {
@@ -121,7 +127,8 @@ export class PeerDialer {
     if (now !== undefined && !now.open) this.redial(now)
   }
 
-  async #connect (node: Libp2p, { id, options }: Peer, dials: Dials): Promise<void> {
+  async #connect (node: Libp2p, peer: Peer, dials: Dials): Promise<void> {
+    const { id, options } = peer
     const startedAt = performance.now()
     try {
       const signal = AbortSignal.any([AbortSignal.timeout(NET_LIMITS.dialTimeoutMs), this.#stopping.signal])
@@ -129,6 +136,8 @@ export class PeerDialer {
       dials.timeouts = 0
     } catch (error) {
       recordFailure(dials, performance.now() - startedAt)
+      // A voter that has restarted may have hundreds of members that are down. Probes cost far less than dials.
+      if (options.watched === false && (error as NodeJS.ErrnoException).code === 'ECONNREFUSED') peer.refused = true
       throw error
     }
   }

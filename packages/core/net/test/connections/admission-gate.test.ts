@@ -38,7 +38,7 @@ t.test('a stranger without a request is disconnected', async t => {
   t.equal(node.joinRequests.length, 0)
 })
 
-t.test('while 64 strangers are connected, another is refused and an admitted peer is not', async t => {
+t.test('64 strangers keep out another from their address, but no admitted peer and no other address', async t => {
   const network = testNetwork(t)
   const node = await network.start({ strangerTimeoutMs: 2 ** 30 })
   const [address = ''] = node.net.addresses()
@@ -52,6 +52,12 @@ t.test('while 64 strangers are connected, another is refused and an admitted pee
   t.ok(connections.every(({ status }) => status === 'open'), 'the others stay connected')
   await peer.dial(address)
   await network.until(() => node.connectionEvents.includes(`opened ${peer.id}`))
+  const joining = await (await rawNode(t, undefined, '127.0.0.2')).dial(address)
+  const stream = await joining.newStream('/hivemind/join/1')
+  stream.send(new Uint8Array([...header(1), 7]))
+  t.same(await readUntilClosed(stream), Buffer.from([...header(1), 7]))
+  await Promise.race(connections.map(closed))
+  t.equal(connections.filter(({ status }) => status === 'open').length, 63, 'one of them has made room')
 })
 
 t.test('a peer cannot have more than 8 connections', async t => {
