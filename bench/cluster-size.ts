@@ -7,20 +7,17 @@
  * size), `--voters 1` (with more, members connect to all and follow the first), `--seconds 15` of writes, five a
  * second. `--json`.
  */
-import { fork } from 'node:child_process'
-import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { LIMITS } from '@hivemind/base'
 import { Fleet, until } from '../test/support/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
-import type { Order, Report } from './measure/membership/light-members.ts'
+import { LightCluster } from './measure/membership/light-cluster.ts'
 import { cpuMs, residentBytes } from './measure/processes.ts'
 import { quantilesOf } from './measure/quantiles.ts'
 
 const LIMIT = { writeMs: 1_000, restartMs: 30_000, mb: 1_000 } as const
-const PROCESSES = 2
 const WRITE_INTERVAL_MS = 200
 const IDLE_MS = 10_000
 
@@ -35,24 +32,8 @@ const { values } = parseArgs({
 const [members, voters] = [Number(values.members), Number(values.voters)]
 const light = members - voters
 const fleet = new Fleet()
-const program = new URL('measure/membership/light-members.ts', import.meta.url)
-const children = Array.from({ length: PROCESSES }, () => fork(program))
-process.on('exit', () => { for (const child of children) child.kill('SIGKILL'); fleet.killAll() })
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
-for (const child of children) child.on('exit', () => process.exit(1))
-
-async function ask (orderOf: (at: number) => Order): Promise<readonly Report[]> {
-  return await Promise.all(children.map(async (child, at) => {
-    child.send(orderOf(at))
-    return (await once(child, 'message'))[0] as Report
-  }))
-}
-
-/** For each entry, the time at which the last member had it. */
-async function arrivals (indexes: readonly number[]): Promise<readonly number[]> {
-  const reports = await ask(() => ({ type: 'arrivals', indexes }))
-  return indexes.map((_, at) => Math.max(...reports.map(({ times }) => times[at] ?? Infinity)))
-}
+process.on('exit', () => fleet.killAll())
+const cluster = new LightCluster()
 
 const [a] = await fleet.voters(voters)
 if (a === undefined) throw new Error('--voters must be 1 or more')
@@ -75,14 +56,11 @@ async function measure <Result> (phase: string, work: () => Promise<Result>): Pr
 
 const firstTerm = (await a.client.status()).term
 const token = await fleet.token(['--uses', String(light)])
-await measure('all join', async () => {
-  const names = Array.from({ length: light }, (_, at) => `m${at}`)
-  await ask(at => ({ type: 'join', address: a.address, token, names: names.filter((_, n) => n % PROCESSES === at) }))
-})
+await measure('all join', () => cluster.join(light, a.address, token))
 // Only now: otherwise each join would be sent to all earlier members, which takes minutes on two cores.
 await measure('all fetch the log', async () => {
-  await ask(() => ({ type: 'follow' }))
-  await arrivals([await append()])
+  await cluster.follow()
+  await cluster.arrivals([await append()])
 })
 await measure('idle', () => delay(IDLE_MS))
 const writes = await measure('five writes a second', async () => {
@@ -92,22 +70,22 @@ const writes = await measure('five writes a second', async () => {
     sent.push(append().then(index => ({ at, index, ackMs: Date.now() - at })))
   }
   const placed = await Promise.all(sent)
-  const times = await arrivals(placed.map(({ index }) => index))
+  const times = await cluster.arrivals(placed.map(({ index }) => index))
   return {
     acknowledged: quantilesOf(placed.map(({ ackMs }) => ackMs)),
     atAll: quantilesOf(placed.map(({ at }, nth) => (times[nth] ?? Infinity) - at))
   }
 })
 const elections = (await a.client.status()).term - firstTerm
-const published = (await ask(() => ({ type: 'facts' }))).reduce((sum, { count }) => sum + count, 0)
+const published = await cluster.count('facts')
 await fleet.kill(a.name)
 await measure('the voter starts again, until all have a new write', async () => {
   await fleet.start(a.name)
-  await arrivals([await until('a write', append)])
+  await cluster.arrivals([await until('a write', append)])
 })
 const restartMs = (rows.at(-1)?.seconds ?? Infinity) * 1_000
 await measure('after that', () => delay(IDLE_MS))
-const republished = (await ask(() => ({ type: 'facts' }))).reduce((sum, { count }) => sum + count, 0)
+const republished = await cluster.count('facts')
 
 const isMet =
   writes.atAll.p99Ms <= LIMIT.writeMs &&

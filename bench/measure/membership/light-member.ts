@@ -76,6 +76,10 @@ export class LightMember {
     while (this.index < (this.#digest?.index ?? 0)) await delay(TICK_MS)
   }
 
+  async closePort (): Promise<void> { await this.#net.moveTo([]) }
+
+  get isConnected (): boolean { return this.#net.peers().some(({ connected }) => connected) }
+
   async #approval (address: string, message: JoinMessage): Promise<Digest> {
     let last: unknown
     for (let tries = 0; tries < JOIN_TRIES; tries++, await delay(RETRY_MS)) {

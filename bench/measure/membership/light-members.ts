@@ -1,4 +1,4 @@
-/** A process with many light members, which follows the orders of bench/cluster-size.ts. */
+/** A process with many light members, which follows the orders of light-cluster.ts. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { createIdentity } from '@hivemind/net'
 import { LightMember, TICK_MS } from './light-member.ts'
@@ -6,6 +6,9 @@ import { LightMember, TICK_MS } from './light-member.ts'
 export type Order =
   | { readonly type: 'join', readonly address: string, readonly token: string, readonly names: readonly string[] }
   | { readonly type: 'follow' }
+  | { readonly type: 'close-ports' }
+  /** Count the members that are connected to a voter. */
+  | { readonly type: 'connected' }
   /** Wait until all members have these entries. */
   | { readonly type: 'arrivals', readonly indexes: readonly number[] }
   /** Count the members whose facts a voter has fetched since they were last counted. */
@@ -21,6 +24,7 @@ const members: LightMember[] = []
 
 async function follow (order: Order): Promise<Report> {
   if (order.type === 'facts') return { times: [], count: members.filter(one => one.takeFetched()).length }
+  if (order.type === 'connected') return { times: [], count: members.filter(one => one.isConnected).length }
   if (order.type === 'arrivals') {
     const last = Math.max(...order.indexes)
     for (const end = Date.now() + DEADLINE_MS; members.some(one => one.index < last); await delay(50))
@@ -28,6 +32,7 @@ async function follow (order: Order): Promise<Report> {
     return { times: order.indexes.map(index => Math.max(...members.map(one => one.arrivalOf(index)))), count: 0 }
   }
   if (order.type === 'follow') await inTurn(members, member => member.follow())
+  else if (order.type === 'close-ports') await inTurn(members, member => member.closePort())
   else {
     await inTurn(order.names, async name => {
       const member = new LightMember(await createIdentity())
