@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { connect } from '@hivemind/api'
 import { parseHostPort } from '@hivemind/base'
 import t from 'tap'
+import { holdConnections } from '../../packages/core/net/test/fixtures/idle-connections.ts'
 import { expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { holdConnections } from '../support/idle-connections.ts'
 import { freePort } from '../support/ports.ts'
 
 const IDLE = 1_000

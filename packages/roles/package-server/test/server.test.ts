@@ -1,10 +1,11 @@
 /** The server has one file, under its hash, and limits how many download it and how fast. */
 import { createHash, randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { holdConnections } from '../../../../test/support/idle-connections.ts'
 import { until } from '../../../../test/support/until.ts'
 import { PackageServer } from '../src/server.ts'
 import { readPackage } from '../src/store.ts'
@@ -74,6 +75,9 @@ t.test('further downloads are told to come back, until a client has left', async
 
 t.test('idle connections from one address do not keep a machine from its download', async t => {
   const { server, url } = await start(t)
-  await holdConnections(t, { host: '127.0.0.1', port: server.port, localAddress: '127.0.0.2' }, 300)
+  const to = { host: '127.0.0.1', port: server.port, localAddress: '127.0.0.2' }
+  const idle = Array.from({ length: 300 }, () => connect(to))
+  t.teardown(() => { for (const socket of idle) socket.destroy() })
+  await Promise.all(idle.map(socket => once(socket, 'connect')))
   t.ok(Buffer.from(await (await fetch(`${url}/${SHA256}`)).arrayBuffer()).equals(BYTES))
 })

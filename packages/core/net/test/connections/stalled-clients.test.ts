@@ -1,9 +1,9 @@
 /** Clients that connect and then stall do not keep members or joining nodes out. */
 import type { TcpNetConnectOpts } from 'node:net'
 import t from 'tap'
-import { holdConnections } from '../../../../../test/support/idle-connections.ts'
 import { splitAddress } from '../../src/addresses.ts'
 import { NET_LIMITS } from '../../src/limits.ts'
+import { holdConnections } from '../fixtures/idle-connections.ts'
 import { rawNode } from '../fixtures/raw-node.ts'
 import { type TestNode, testNetwork } from '../fixtures/test-network.ts'
 

@@ -1,12 +1,11 @@
 /** Clients that stall, or send in tiny pieces, neither lock a local listener nor fill the agent's memory. */
 import { once } from 'node:events'
-import { connect } from 'node:net'
+import { connect, type NetConnectOpts } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { index, wallMs } from '@hivemind/base'
-import t from 'tap'
-import { holdConnections } from '../../../../../test/support/idle-connections.ts'
+import t, { type Test } from 'tap'
 import { LiteSocket } from '../../src/lite/lite-socket.ts'
 import { liteSummary } from '../../src/lite/lite-summary.ts'
 import { FakeNode } from './fixtures/fake-node.ts'
@@ -19,6 +18,14 @@ function usedBytes (): number {
   collectGarbage()
   const { heapUsed, arrayBuffers } = process.memoryUsage()
   return heapUsed + arrayBuffers
+}
+
+async function holdConnections (t: Test, to: NetConnectOpts, count: number): Promise<void> {
+  for (let opened = 0; opened < count; opened++) {
+    const socket = connect(to).on('error', () => undefined)
+    t.teardown(() => { socket.destroy() })
+    await once(socket, 'connect')
+  }
 }
 
 t.test('a body in chunks of one byte takes about as much memory as it has bytes', async t => {

@@ -1,11 +1,10 @@
 /** What the two ends of a stream for a standby learn about its end, and that strangers cannot keep it from starting. */
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, connect } from 'node:net'
 import { PassThrough, type Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
-import { holdConnections } from '../../../../../../test/support/idle-connections.ts'
 import { FileClient } from '../../../src/hypervisor/transfer/file-client.ts'
 import { makeFileServer } from '../../../src/hypervisor/transfer/file-server.ts'
 import { deriveKey } from '../../../src/hypervisor/transfer/protocol.ts'
@@ -27,9 +26,11 @@ async function begin (
   }, () => KEY)
   await once(server.listen(0, HOST), 'listening')
   const to = { host: HOST, port: (server.address() as AddressInfo).port }
-  await holdConnections(t, { ...to, localAddress: '127.0.0.2' }, idleConnections)
+  const idle = Array.from({ length: idleConnections }, () => connect({ ...to, localAddress: '127.0.0.2' }))
+  await Promise.all(idle.map(socket => once(socket, 'connect')))
   const client = new FileClient(to, KEY, new AbortController().signal)
   t.teardown(() => {
+    for (const socket of idle) socket.destroy()
     client.close()
     server.close()
   })
