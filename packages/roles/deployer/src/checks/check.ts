@@ -15,6 +15,19 @@ export interface Check {
   readonly shownTo: 'anybody' | 'may-change' | 'accepted' | 'admin'
   /** The orders that it lets pass although they meet its condition. */
   readonly except?: readonly Origin[]
+  /** The orders that it lets pass if they write no release, and the present one has had its first start. */
+  readonly exceptOnceStarted?: readonly Origin[]
+}
+
+/** A check that `onlyFor` has limited to some orders. */
+type Limited = Check['run'] & { readonly isLimited: true }
+
+/**
+ * A check of who may order a change. It can only name the orders that it lets pass, so it also holds for a kind of
+ * order that is added later.
+ */
+export interface PermissionCheck extends Check {
+  readonly run: Check['run'] & { readonly isLimited?: never }
 }
 
 type Lines = string | readonly string[]
@@ -65,8 +78,15 @@ function isOccasion (occasion: Occasion, change: Change): boolean {
 }
 
 /** The check finds nothing on other occasions. It keeps the name of its function. */
-export const onlyFor = (occasions: readonly Occasion[], run: Check['run']): Check['run'] =>
-  namedLike(run, change => occasions.some(one => isOccasion(one, change)) ? run(change) : [])
+export function onlyFor (occasions: readonly Occasion[], run: Check['run']): Limited {
+  const limited = namedLike(run, change => occasions.some(one => isOccasion(one, change)) ? run(change) : [])
+  return Object.assign(limited, { isLimited: true } as const)
+}
+
+function isExcepted ({ except = [], exceptOnceStarted = [] }: Check, change: Change): boolean {
+  if (except.includes(change.origin)) return true
+  return exceptOnceStarted.includes(change.origin) && !writesRelease(change) && !change.before.awaitsFirstStart
+}
 
 export const textsIn = (field: Consequence['field'], consequences: readonly Consequence[]): string[] =>
   consequences.filter(one => one.field === field).map(({ text }) => text)
@@ -81,9 +101,9 @@ export interface Judgement {
 }
 
 export function judge (change: Change, checks: readonly Check[]): Judgement {
-  const { app, origin, caller: { isAdmin }, changed } = change
+  const { app, caller: { isAdmin }, changed } = change
   const results = checks
-    .filter(({ except = [] }) => !except.includes(origin))
+    .filter(check => !isExcepted(check, change))
     .map(({ run, shownTo }) => ({ shownTo, found: run(change) }))
   const all = results.flatMap(({ found }) => found)
 

@@ -9,7 +9,8 @@
  * - `ofRun`: the container of `run`, `trigger` and `cp`.
  * - `ofVariables`: the values of `env set`.
  *
- * `onlyFor` limits a line to the orders that it names, or to those that bring about one of these:
+ * `onlyFor`, which a permission check cannot use, limits a line to the orders that it names, or to those that bring
+ * about one of these:
  *
  * - `new release` and `refresh`: as above.
  * - `first start`: services start after `apply --no-start`, up to and with the first rollout.
@@ -19,7 +20,9 @@
  * behind a line says when its subject arises, if not with every service that starts.
  */
 import * as access from './access.ts'
-import { type Check, ofNewRelease, ofRefresh, ofRelease, ofRestore, ofRun, ofVariables, onlyFor } from './check.ts'
+import {
+  type Check, ofNewRelease, ofRefresh, ofRelease, ofRestore, ofRun, ofVariables, onlyFor, type PermissionCheck
+} from './check.ts'
 import * as copies from './copies.ts'
 import * as dataLoss from './data-loss.ts'
 import * as interruptions from './interruptions.ts'
@@ -32,21 +35,35 @@ import * as services from './services.ts'
 import * as space from './space.ts'
 import * as timing from './timing.ts'
 
-export const CHECKS: readonly Check[] = [
-  // Who may order it? These checks have no exceptions.
+/** The orders that only take away. */
+const ENDINGS = ['stop', 'remove', 'cancel'] as const
+
+/** Who may order it? */
+export const PERMISSION_CHECKS: readonly PermissionCheck[] = [
   { run: rights.adminOnlyServices, shownTo: 'anybody' },
   { run: rights.reservedName, shownTo: 'anybody' }, // If the application does not exist yet.
-  // Even an unchanged file can move a canary, or extend a preview.
-  { run: onlyFor(['new release', 'first start', 'apply'], rights.adminOnlyVolumes), shownTo: 'anybody' },
-  // A variable can choose the code of a service, even if it replaces none.
-  { run: onlyFor(['new release', 'first start', 'env'], rights.hostsAndGrantsOfToken), shownTo: 'anybody' },
-  { run: onlyFor(['new release', 'first start'], rights.partsPreparedByOperators), shownTo: 'admin' },
+  { run: rights.adminOnlyVolumes, shownTo: 'anybody', except: ENDINGS },
+  { run: owners.adminOnlyDisposableVolumes, shownTo: 'anybody' }, // If a preview is removed, or is to expire sooner.
+  // A token may run what an operator has started. But a variable can choose the code, even if it replaces no service.
+  {
+    run: rights.hostsAndGrantsOfToken, shownTo: 'anybody', except: ENDINGS,
+    exceptOnceStarted: ['apply', 'rollback', 'restart', 'scale', 'start', 'promote', 'restore', 'run']
+  },
+  // Once a release has been started, its doubtful parts are reported as problems.
+  {
+    run: rights.partsPreparedByOperators, shownTo: 'admin', except: ENDINGS,
+    exceptOnceStarted: ['apply', 'rollback', 'restart', 'env', 'scale', 'start', 'promote', 'restore', 'run']
+  },
   { run: ofRelease(rights.adminOnlyRoutes), shownTo: 'anybody' },
   { run: ofRelease(rights.systemJournalTags), shownTo: 'anybody' },
   { run: ofRestore(rights.adminOnlyBackup), shownTo: 'anybody' },
   { run: ofRestore(owners.adminOnlyKeptDisks), shownTo: 'anybody' },
   { run: ofRefresh(rights.adminOnlySource), shownTo: 'anybody' },
-  { run: ofRun(rights.networksOutsideToken), shownTo: 'anybody' },
+  { run: ofRun(rights.networksOutsideToken), shownTo: 'anybody' }
+]
+
+export const CHECKS: readonly Check[] = [
+  ...PERMISSION_CHECKS,
 
   // Is this the time for it?
   { run: timing.removalUnderway, shownTo: 'anybody', except: ['remove'] }, // A removal may be repeated.

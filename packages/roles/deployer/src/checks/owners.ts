@@ -1,9 +1,11 @@
 /** Checks data that passes from its owner to somebody else: into a copy, or back from a kept disk. Pure. */
 
-import { type Consequence, keptDiskWarnings, needsAdminToUndo } from '@hivemind/contracts'
+import { type Consequence, isMarked, keptDiskWarnings, needsAdminToUndo } from '@hivemind/contracts'
 import { coversApp } from '@hivemind/role'
 import { listed, someOf } from '../lists.ts'
 import { validDeployerTokens } from '../releases/scope/tokens.ts'
+import { labelOf } from '../state/ownership.ts'
+import { disposableVolumes } from '../state/preview-volumes.ts'
 import { isRestricted } from '../state/rights.ts'
 import type { Change, ChangeWith } from './change.ts'
 import { refuse, requireAdmin, warn } from './check.ts'
@@ -35,6 +37,14 @@ export function readersOfRefreshedCopy (change: ChangeWith<'restore'>): Conseque
 export function adminOnlyKeptDisks ({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
   const closed = selection.volumes.filter(({ undone }) => undone !== undefined && needsAdminToUndo(undone))
   return requireAdmin(listed('the earlier data of these volumes is admin-only', closed.map(({ shown }) => shown.name)))
+}
+
+/** A preview that was opened to operators keeps its earlier volumes, and deletes them when it ends. */
+export function adminOnlyDisposableVolumes ({ app, application, origin, release, snapshot }: Change): Consequence[] {
+  const expiresAt = release?.request.preview?.expiresAt ?? Infinity
+  const endsSooner = origin === 'remove' || expiresAt < (application?.app.preview?.expiresAt ?? 0)
+  const closed = endsSooner ? disposableVolumes(app, snapshot).filter(isMarked) : []
+  return requireAdmin(listed('its end deletes these admin-only volumes', closed.map(labelOf)))
 }
 
 export function keptDisksWithOtherRights ({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {

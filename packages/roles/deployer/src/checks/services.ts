@@ -8,7 +8,7 @@ import { scheduleRefusals } from '../releases/protection.ts'
 import { unsetVariableRefusals } from '../releases/unset-variables.ts'
 import { jobRefusals } from '../rollout/runs/schedules.ts'
 import { type Change, type ChangeWith, demandingServices } from './change.ts'
-import { onlyFor, refuse, warn } from './check.ts'
+import { refuse, warn } from './check.ts'
 import { adminOnlyRoutes, adminOnlyServices, adminOnlyVolumes, reservedName } from './rights.ts'
 
 export function missingImages (change: Change): Consequence[] {
@@ -19,8 +19,7 @@ export function missingImages (change: Change): Consequence[] {
 
 export function lostValues (change: ChangeWith<'release'>): Consequence[] {
   const { application, release: { request, draft, variables, parts } } = change
-  const closedVolumes = onlyFor(['new release', 'first start', 'apply'], adminOnlyVolumes)
-  const isClosed = [adminOnlyServices, reservedName, closedVolumes, adminOnlyRoutes]
+  const isClosed = [adminOnlyServices, reservedName, adminOnlyVolumes, adminOnlyRoutes]
     .some(check => check(change).length > 0)
   return refuse([
     ...variables.refusals(parts, isClosed),

@@ -92,6 +92,8 @@ const ORDERS = {
   'copy': [serve, 'restore', { as: 'staging' }],
   'verify': [serve, 'restore', { as: 'staging', temporary: true }],
   'run': [withJob(serve), 'run', { service: 'web', command: ['sh'] }],
+  'run before start': [creating(nextFile), 'run', { service: 'web', command: ['sh'] }],
+  'cp before start': [creating(nextFile), 'copy', { service: 'web', path: '/data', arrivesAs: '.' }],
   'run job': [withJob(serve), 'run', { service: 'report' }],
   'trigger': [withJob(serve), 'trigger', { service: 'report' }],
   'cp': [inTurn(serve, ordering('stop')), 'copy', { service: 'web', path: '/data', arrivesAs: '.' }],

@@ -66,6 +66,12 @@ export function closeVolume (deployer: Deployer): void {
   deployer.put('vm', 'volume.shop_data', definition, { ...OWN, ...ADMIN_ONLY_MARK })
 }
 
+/** A volume that the preview has created while it was admin-only, and no longer mounts. */
+export function closePreviewVolume (deployer: Deployer): void {
+  const tags = { ...OWN, ...ADMIN_ONLY_MARK, 'hivemind-preview': deployer.rows(APP.name)[0]?.id ?? '' }
+  deployer.put('vm', 'volume.shop_keys', volumeDefinition(), tags)
+}
+
 /** Let the node `a` keep the disk that a restore has replaced. */
 export function keepDisk (deployer: Deployer, isAdminOnly = false, disposable: readonly string[] = []): void {
   const last = { id: 'V1', node: 'a', fields: {}, isAdminOnly }

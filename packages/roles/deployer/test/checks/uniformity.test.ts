@@ -6,7 +6,9 @@
 
 import type { Consequence } from '@hivemind/contracts'
 import t from 'tap'
-import { CHECKS } from '../../src/checks/index.ts'
+import { onlyFor, type PermissionCheck } from '../../src/checks/check.ts'
+import { CHECKS, PERMISSION_CHECKS } from '../../src/checks/index.ts'
+import * as rights from '../../src/checks/rights.ts'
 import type { Deployer } from '../deployer.ts'
 import { ACCESS } from './cases/access.ts'
 import type { Cases } from './cases/case.ts'
@@ -22,6 +24,15 @@ const CASES: Cases = { ...RIGHTS, ...TIMING, ...DATA_LOSS, ...SERVICES, ...ACCES
 
 t.test('every line of the list has a case of its own', async t => {
   t.strictSame(CHECKS.map(({ run }) => run.name).sort(), Object.keys(CASES).sort())
+})
+
+t.test('no permission check is limited to the orders that it names', async t => {
+  // @ts-expect-error The compiler refuses it in the list of permission checks.
+  const limited: PermissionCheck = { run: onlyFor(['apply'], rights.adminOnlyVolumes), shownTo: 'anybody' }
+  t.ok(limited.run.isLimited)
+  const others = CHECKS.filter(check => !PERMISSION_CHECKS.some(one => one === check))
+  const isAboutRights = (name: string): boolean => name in rights || name in RIGHTS
+  t.strictSame(others.map(({ run }) => run.name).filter(isAboutRights), [], 'none stands outside that list')
 })
 
 for (const check of CHECKS) {

@@ -1,11 +1,23 @@
 /** The conditions of the checks of who may order a change. */
 import { APP } from '../../../src/kinds.ts'
-import { OPERATOR } from '../../deployer.ts'
+import { ADMIN, OPERATOR } from '../../deployer.ts'
 import { ALL_ORDERS } from '../orders.ts'
 import {
-  CLOSED, closeBackups, closeSource, closeVolume, joinNetwork, keepDisk, MOUNT, OFFERS_NETWORK, SITE, serveBlog
+  CLOSED,
+  closeBackups,
+  closePreviewVolume,
+  closeSource,
+  closeVolume,
+  joinNetwork,
+  keepDisk,
+  MOUNT,
+  OFFERS_NETWORK,
+  SITE,
+  serveBlog
 } from '../states.ts'
 import { APPLIES, type Cases, RELEASES, SHRINKING, TAKEOVER, token } from './case.ts'
+
+const ENDINGS = ['stop', 'remove', 'cancel'] as const
 
 export const RIGHTS: Cases = {
   adminOnlyServices: {
@@ -23,20 +35,36 @@ export const RIGHTS: Cases = {
     orders: ['apply', 'env', 'restore', 'apply --no-start', 'env before start', 'cancel']
   },
   adminOnlyVolumes: {
-    next: MOUNT, disturb: closeVolume, terms: OPERATOR,
+    next: MOUNT, disturb: closeVolume, terms: token(),
     line: /^refusal: only an admin may change shop: these volumes are admin-only/,
-    orders: ['apply', 'rollback', 'first start', 'apply --no-start', 'early start']
+    orders: [
+      'apply',
+      'rollback',
+      'first start',
+      'apply --no-start',
+      'early start',
+      'run before start',
+      'cp before start'
+    ],
+    spared: ENDINGS
+  },
+  adminOnlyDisposableVolumes: {
+    before: async deployer => await deployer.apply({ web: {} }, { expiresSeconds: 3_600 }, ADMIN),
+    disturb: closePreviewVolume, terms: OPERATOR, options: { apply: { expiresSeconds: 1 } },
+    line: /^refusal: only an admin may change shop: its end deletes these admin-only volumes/,
+    orders: ['remove', 'apply'], spared: ['restart', 'stop']
   },
   hostsAndGrantsOfToken: {
     web: SITE, terms: token(),
     line: /^refusal: service web: the host shop.test is not among those of this token/,
-    orders: [...RELEASES, 'first start', 'apply --no-start', 'env before start', 'early start'], spared: SHRINKING
+    orders: [...RELEASES, 'first start', 'apply --no-start', 'env before start', 'early start', 'run before start'],
+    spared: [...SHRINKING, ...ENDINGS, 'start', 'promote', 'trigger']
   },
   partsPreparedByOperators: {
     web: CLOSED, next: { volumes: [{ name: 'keys', path: '/keys' }] },
     disturb: deployer => deployer.put('vm', 'spy', { volumes: [{ name: 'shop_keys' }] }),
     line: /^refusal: shop is admin-only, and the guest spy would share/,
-    orders: ['apply', 'rollback', 'first start', 'apply --no-start', 'early start']
+    orders: ['apply', 'rollback', 'first start', 'apply --no-start', 'early start', 'run before start'], spared: ENDINGS
   },
   adminOnlyRoutes: {
     next: SITE, options: TAKEOVER, terms: OPERATOR,

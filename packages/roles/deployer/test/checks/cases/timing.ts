@@ -8,7 +8,10 @@ export const TIMING: Cases = {
   removalUnderway: {
     web: MOUNT, disturb: deployer => patchApp(deployer, { removing: true }),
     line: /^refusal: shop is being removed/,
-    orders: ALL_ORDERS.filter(one => !['remove', 'copy', 'verify'].includes(one)), spared: ['remove']
+    orders: ALL_ORDERS.filter(
+      one => !['remove', 'copy', 'verify', 'run before start', 'cp before start'].includes(one)
+    ),
+    spared: ['remove']
   },
   unreadableApplication: {
     disturb: deployer => deployer.put(APP.name, 'shop', {}),
