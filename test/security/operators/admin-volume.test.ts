@@ -95,11 +95,31 @@ t.test('an operator does not mount it while the queue of placement is full', asy
   t.equal(code === 'ok' ? await readBy('early') : code, 'HIVE_ROLE_UNCHECKED')
 })
 
+/** Send the two requests of `volume discard`. */
+async function discardAsOperator (name: string): Promise<string> {
+  const params = { name: 'placement', ask: 'volume-discard' }
+  const { item } = await operator.call('role-look', { params, query: { input: JSON.stringify({ name }) } }, PATIENT)
+  const { on, ...input } = item.answer as { on: string, vm: string, force: boolean }
+  return await operator.call('role-ask', { params: { name: 'hypervisor', ask: 'discard' }, body: { input, on } }, PATIENT)
+    .then(() => 'ok', (error: Error) => error.message)
+}
+
+t.test('an operator does not discard the disk that an admin needs to undo a restore', async t => {
+  await hivemind('app restore bank --empty data --yes')
+  await until('the kept disk', async () => /bank_data/.test(await hivemind('volume disks')))
+  t.match(await discardAsOperator('bank_data'), /only an admin may discard its kept disks/)
+  await hivemind('app restore bank --undo --yes')
+  await until('the empty disk', async () => /bank_data/.test(await hivemind('volume disks')))
+  await t.resolves(hivemind('volume discard bank_data --yes'), 'an admin discards it')
+})
+
 t.test('an operator does not get its disk by removing the resource and creating it again', async t => {
   const { item: { id, parent, definition } } = await operator.call('resource-show', VOLUME)
   t.equal(await codeOf(operator.call('resource-remove', VOLUME, PATIENT)), 'HIVE_ROLE_DECLINED')
   await hivemind('app remove bank --yes')
   await hivemind('volume remove bank_data')
+  await until('the kept disk', async () => /bank_data/.test(await hivemind('volume disks')))
+  t.match(await discardAsOperator('bank_data'), /only an admin may discard its kept disks/)
   const body = { id, parent, kind: 'vm', name: 'volume.mine', definition: { ...definition, adopted: 'x' } }
   t.equal(await codeOf(operator.call('resource-create', { body }, PATIENT)), 'HIVE_API_FORBIDDEN')
   await hivemind('volume define mine --size 64M')

@@ -44,6 +44,12 @@ export const isHandedOver = ({ tags }: Tagged): boolean =>
  */
 export const needsAdminToUndo = (row: GuestRow): boolean => replacedIn(row)?.last?.isAdminOnly ?? isMarked(row)
 
+/** Whether the kept disks that a resource has replaced are admin-only, by their own record or by its present mark. */
+export function hasAdminOnlyDisksOf (successor: GuestRow, id: string): boolean {
+  const { last, adminOnly = [] } = replacedIn(successor) ?? {}
+  return isMarked(successor) || adminOnly.includes(id) || (last?.id === id && last.isAdminOnly === true)
+}
+
 /** What an admin must know before `--undo` gives the kept disks to a resource with another owner. */
 export function keptDiskWarnings (row: GuestRow): string[] {
   if (needsAdminToUndo(row) === isMarked(row)) return []

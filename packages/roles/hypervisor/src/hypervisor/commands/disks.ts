@@ -83,11 +83,13 @@ const describe = ({ name, createdAt, bytes }: Snapshot): object =>
 
 export const discardAsk = (find: (id: string) => GuestWorker | undefined): Ask => defineAsk(
   z.strictObject({ vm: z.string().max(128), force: z.boolean() }),
-  async function * ({ vm, force }, { dryRun, refresh, self }): AsyncGenerator<{ readonly message: string }, void> {
+  async function * ({ vm, force }, { caller, dryRun, refresh, self }): AsyncGenerator<{ message: string }, void> {
     await refresh() // The guest may just have been adopted.
     const worker = find(vm)
     const kept = worker?.fact?.kept
     if (worker === undefined || kept === undefined) throw notFound(`${self.name} keeps no disks of ${vm}`)
+    if (worker.keeper.isAdminOnly && !caller.isAdmin)
+      throw new Error(`${kept.name} is admin-only, so only an admin may discard its kept disks. Nothing was changed`)
     if (kept.isMounted === true)
       throw new Error(`a container on ${self.name} uses ${kept.name}; stop or discard it first. Nothing was changed`)
     if (kept.run !== null && !force)

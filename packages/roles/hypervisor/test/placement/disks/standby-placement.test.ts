@@ -1,7 +1,7 @@
 /** `placement` gives volumes standbys, guards them, tells what is wrong with them, and promotes them. */
 
 import { setTimeout as delay } from 'node:timers/promises'
-import { PROTECTED_VOLUMES } from '@hivemind/contracts'
+import { ADMIN_ONLY_MARK, PROTECTED_VOLUMES } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
 import { lossBeginOf } from '../../../src/placement/standbys/promotion.ts'
 import { factName } from '../../../src/shared/facts.ts'
@@ -135,6 +135,20 @@ t.test('the problem of a lost node suggests a promotion, which reinstalls the co
   t.match(cluster.vm('volume.data'), { backup: 'daily', replaced: { last: { id, node: 'b' } } })
   t.equal(cluster.vm('volume.logs').standbySeconds, 7_200)
   await cluster.until(() => cluster.sites === 'a,a')
+})
+
+t.test('an operator drops the last changes of an admin-only volume only if its node is away', async t => {
+  const cluster = await running(t)
+  const resources = cluster.role.resources.map(row =>
+    row.name === 'volume.logs' ? { ...row, version: row.version + 1, tags: { ...row.tags, ...ADMIN_ONLY_MARK } } : row)
+  cluster.role.apply({ resources })
+  const promote = async (force: boolean, permission: 'operator' | 'admin' = 'operator'): Promise<unknown> =>
+    await cluster.role.ask('volume-promote', { name: 'data', force }, { dryRun: true, asker: { permission } })
+  await t.rejects(promote(true), /volume.logs is admin-only/)
+  await t.resolves(promote(true, 'admin'))
+  await t.resolves(promote(false), 'a switchover loses nothing')
+  cluster.set('b', { reachable: false })
+  await t.resolves(promote(false))
 })
 
 t.test('a promoted standby has the host names of its volume, and so will the old disk after an undo', async t => {

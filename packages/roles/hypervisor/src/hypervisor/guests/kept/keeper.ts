@@ -8,7 +8,7 @@
 
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { expiresWith, isDueForDeletion, lifeOf } from '@hivemind/contracts'
+import { expiresWith, hasAdminOnlyDisksOf, isDueForDeletion, isMarked, lifeOf } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { predatesDiskClaims } from '../../../compat.ts'
 import type { GuestFact } from '../../../shared/facts.ts'
@@ -69,6 +69,13 @@ export class Keeper {
     this.#node = node
     this.#actions = actions
     this.#report = report
+  }
+
+  /** Whether the kept disks were admin-only when they were used last, or belong to something that is so now. */
+  get isAdminOnly (): boolean {
+    const [vm, successor] = [this.#node.find(this.#id), this.#node.clusterLog.successorOf(this.#id)]
+    return [this.saved?.row, vm].some(one => one != null && isMarked(one)) ||
+      (successor !== undefined && hasAdminOnlyDisksOf(successor, this.#id))
   }
 
   /** Delete kept disks in the next round. Resolves when they are gone. */

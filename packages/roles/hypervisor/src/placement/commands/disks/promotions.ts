@@ -4,6 +4,7 @@ import { defineAsk, remedyText, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import { isStandby, type Vm } from '../../../shared/vm.ts'
 import { volumeName } from '../../../shared/volume.ts'
+import { expectOpen } from '../../checks/admin-only.ts'
 import { isReachable } from '../../cluster/nodes.ts'
 import { expectNoPendingJob, isService } from '../../cluster/replicas.ts'
 import { guestState, hasStarted } from '../../guests/state.ts'
@@ -48,6 +49,8 @@ async function promote (
   if (separation !== undefined) throw refusal(`${host.name} would miss the last changes, because ${separation}`)
   if (mode === 'switchover') expectNoPendingJob(volume, view)
   else if (lossless) throw refusal('its last changes would be lost')
+  // Without its node, any operator may bring the service back. With it, a failover would only drop the last changes.
+  if (mode === 'failover' && !isAway) expectOpen(group.volumes, context)
   context.announce(...moveLosses([...group.volumes, ...isAway ? [] : group.guests], view))
   await context.propose(promotionOrder(promotion, view, steadyNow(), mode), { reason: `a ${mode} was ordered` })
   return {
