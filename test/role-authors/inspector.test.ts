@@ -67,6 +67,10 @@ t.test('the inspector listens on loopback only', async t => {
   t.strictSame(readListeners('tcp').filter(one => one.port === Number(port)).map(({ host }) => host), ['127.0.0.1'])
 })
 
+t.test('the command warns that every account can use the inspector', async t => {
+  t.match(dev.command.written(), /warning: the debugger needs no password, .* every account on this machine can run code/)
+})
+
 t.test('a role rests at a breakpoint, and goes on in the same process and under the same fence', async t => {
   const creating = dev.type('resource create account main') // It waits a while for the role.
   const { pid, fence } = await until('a long reconcile', async () => {
@@ -104,6 +108,14 @@ t.test('without --inspect, a stall is detected and no inspector listens', async 
   const plain = desk.develop('stalls')
   await plain.prints(/role process exited.*its reconcile has made no progress for over 5 s/)
   t.notMatch(plain.command.written(), /Debugger listening/)
+})
+
+t.test('SIGUSR1 opens no inspector in a role', async t => {
+  const signal = "process.kill(process.pid, 'SIGUSR1'); await pause(1_000); const { url } = await import('node:inspector')"
+  const report = "context.log('info', 'inspector: ' + url())"
+  desk.save('signalled/index.ts', code('').replace('if (names.length === 0) return', `${signal}; return ${report}`))
+  const [, url] = await desk.develop('signalled').prints(/inspector: (\S+)|ended by (SIGUSR1)/)
+  t.notMatch(String(url), /^ws:/)
 })
 
 t.test('the agent of a real node refuses the options of role dev', async t => {

@@ -78,6 +78,8 @@ module.exports = function launch (entry) {
   if (binary === null) return refuse()
   var script = sources === null ? bundle : path.join(root, 'src', entry + '.ts')
   if (old || sources === 'unbuilt') return handOver(binary, sources === null ? [] : ['--conditions=hivemind-src'], script)
+  // Node would open a debugger, through which every local account could use the token of this command.
+  process.on('SIGUSR1', function () {})
   // The program reads its arguments as if Node had started it directly.
   process.argv[1] = script
   require(script)

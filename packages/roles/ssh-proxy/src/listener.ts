@@ -85,6 +85,7 @@ class Listener {
 }
 
 const listener = new Listener()
+process.on('SIGUSR1', () => {}) // Node would open a debugger.
 process.on('SIGHUP', () => listener.apply())
 process.on('SIGTERM', () => {
   listener.gate.stop()

@@ -28,6 +28,8 @@ async function requireWorkingProgram (): Promise<void> {
   process.exit(1)
 }
 
+// The role sends this signal to make nginx reopen its logs, and Node would open a debugger.
+process.on('SIGUSR1', () => {})
 if (acceptingWorkers().length > 0) await requireWorkingProgram()
 quitWorkers()
 emptyCache()

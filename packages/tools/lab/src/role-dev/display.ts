@@ -12,6 +12,13 @@ const MANIFEST_READER = 'described'
 /** Matches what is escaped or quoted too, to pass over it. An apostrophe within a word begins no quotation. */
 const COMMAND = /\\.|"(?:[^"\\\n]|\\.)*"|(?<!\w)'[^'\n]*'|(?<=^|[\s`(])hivemind(?= [a-z])/g
 
+/** Node's inspector asks for no password, and loopback is open to all accounts. */
+function inspectorWarning (): string {
+  const isRoot = process.geteuid?.() === 0
+  return 'warning: the debugger needs no password, so while this runs, every account on this machine can run code ' +
+    (isRoot ? 'as root. role dev needs no root; run it as an ordinary account.' : 'with the rights of your account.')
+}
+
 export class Display {
   readonly #context: Context
   /** The program with the option that selects this cluster. A variable would yield to the user's context. */
@@ -29,6 +36,7 @@ export class Display {
     const program = `${programIn(this.#context.io.env)} --data-dir ${shellWord(dataDir)}`
     const inspector = inspectorPort === null ? null : `127.0.0.1:${inspectorPort}`
     this.#program = program
+    if (inspector !== null) this.#context.progress.print(inspectorWarning())
     const text = [
       '',
       suggestionsText([

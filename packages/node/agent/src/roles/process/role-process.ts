@@ -64,6 +64,8 @@ const SEMI_SPACE_MB = 1
 const CONSUMER_SEMI_SPACE_MB = 4
 /** Each of V8's compiling threads keeps the memory of its largest job: up to 10 MB. Node would start four. */
 const ONE_COMPILER = '--v8-pool-size=1'
+/** At that signal Node would open an inspector, through which every local account could act as the role. */
+const NO_SIGUSR1 = '--disable-sigusr1'
 const CLOCK_DRIFT_MS_MAX = 100
 const MIB = 1024 * 1024
 /** A role that sends more messages than this in a second is flooding the agent, unless it waits for their answers. */
@@ -118,7 +120,7 @@ export class RoleProcess {
     // With everything around the heap, a process needs up to about twice as much.
     const heap = [`--max-old-space-size=${Math.floor(limits.memoryMiB / 2)}`, `--max-semi-space-size=${semiSpaceMb}`]
     const inspector = inspectorPort == null ? [] : [`--inspect=127.0.0.1:${inspectorPort}`]
-    this.#child = spawn(process.execPath, [...conditions, ...inspector, ...heap, ONE_COMPILER, main], {
+    this.#child = spawn(process.execPath, [...conditions, ...inspector, ...heap, ONE_COMPILER, NO_SIGUSR1, main], {
       cwd: directory,
       env: {
         HIVEMIND_ROLE: role,
