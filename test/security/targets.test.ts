@@ -184,6 +184,30 @@ t.test('a balancer does not connect to what a name or a service hides, until an 
   await askAsOperator('route-add', { match: 'tcp:9001', to: [`tcp://${inside}:80`] })
 })
 
+t.test('only an admin adds or opens a route to a service of the application', async t => {
+  const to = ['service:ci-runner']
+  await askAsOperator('route-add', { match: 'early.test', to, https: 'off' })
+  const file = readFileSync(join(fleet.directory, 'compose.yaml'), 'utf8')
+  const routed = `${file}    x-hivemind: { route: ci.test, port: 80 }\n`
+  t.equal((await cluster.apply(write('compose.yaml', routed), ['--yes'])).code, 0)
+  t.ok(await answers('early.test', 200), 'a route from before keeps serving')
+  await hasProblem(/no admin has confirmed service:ci-runner/)
+  await hivemind('route change early.test --to service:ci-runner --allow 192.0.2.0/24')
+  await until('the end of the problem', async () =>
+    !/confirmed service:ci-runner/.test((await cluster.run(['problems', '-o', 'json'])).stdout), 120_000)
+
+  for (const [ask, input] of [
+    ['route-add', { match: 'x.test', to }], ['route-add', { match: 'tcp:9002', to }],
+    ['route-change', { route: 'hidden.test', to }], ['route-change', { route: 'early.test', allow: [] }],
+    ['route-change', { route: 'ci.test', to: ['service:x'] }], ['shadow-start', { route: 'hidden.test', to }]
+  ] as const) await t.rejects(askAsOperator(ask, input), /a service of the admin-only application ci/, JSON.stringify(input))
+  await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to }), /admin-only application ci/)
+  await t.resolves(askAsOperator('route-change', { route: 'early.test', timeoutSeconds: 5 }))
+  t.match(await hivemind('route show early.test -o json'), /adminTargets/)
+  await hivemind('app stop ci --yes')
+  await t.rejects(askAsOperator('route-add', { match: 'x.test', to }), /admin-only application ci/, 'while it is stopped')
+})
+
 t.test('the bridge of the application cannot be that of another network', async t => {
   const [bridge] = /hn\w{4}b\w{7}/.exec(runSystem('ip', 'link')) ?? []
   await t.rejects(hivemind(`network add mine 10.99.0.0/24 --bridge ${bridge}`), /belongs to another network/)

@@ -14,7 +14,7 @@ import type { Pools } from './routes/instance.ts'
 import { ADMIN_RULES } from './routes/protection.ts'
 import type { Route } from './routes/route.ts'
 import { SERVERS_PREFIX, serverId } from './routes/target.ts'
-import { TARGET_RULE, type TargetRule } from './routes/target-rule.ts'
+import { CLOSED_SERVICES, TARGET_RULE, type TargetRule } from './routes/target-rule.ts'
 
 /**
  * The version of routes that a balancer can read, which each one publishes. Release 0.1.1 publishes no version, and
@@ -91,6 +91,10 @@ export const supportsAdminTargets = ({ behind }: TargetRule): boolean => behind 
 /** Whether `adminRules` may be written. A balancer of release 0.1.5 would leave such a route out. */
 export const supportsAdminRules = ({ capabilities }: Pick<RoleState, 'capabilities'>): boolean =>
   capabilities?.includes(ADMIN_RULES) === true
+
+/** A balancer of release 0.1.6 serves a route with a service in `adminTargets`, but drops that entry at a change. */
+export const supportsClosedServices = ({ capabilities }: Pick<RoleState, 'capabilities'>): boolean =>
+  capabilities?.includes(CLOSED_SERVICES) === true
 
 /** Release 0.1.5 does not record who has set the rules of a route. Only a target that an admin has chosen tells. */
 export const isAdminsRoute = ({ adminRules, targets }: Route): boolean =>

@@ -39,7 +39,7 @@ import { PROGRAM, WebProxy } from './proxy.ts'
 import { Reservations, reservationTopics } from './replay/reservation.ts'
 import { checkResource } from './resource-check.ts'
 import { ADMIN_RULES, routeLosses } from './routes/protection.ts'
-import { TARGET_RULE } from './routes/target-rule.ts'
+import { CLOSED_SERVICES, TARGET_RULE } from './routes/target-rule.ts'
 import { BUCKET_KEYS } from './secrets/bucket-keys.ts'
 import { Shadows } from './shadow/shadows.ts'
 import { TapQueue } from './taps/tap-queue.ts'
@@ -65,7 +65,7 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue',
   stallMs: 300_000,
-  performs: [ADMISSION.capability, TARGET_RULE, ADMIN_RULES],
+  performs: [ADMISSION.capability, TARGET_RULE, ADMIN_RULES, CLOSED_SERVICES],
   watches: {
     members: true,
     resources: [

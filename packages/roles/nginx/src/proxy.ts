@@ -26,7 +26,7 @@ import { KeptInstances, preferListed } from './instances/kept-instances.ts'
 import { OwnInstances } from './instances/own-instances.ts'
 import { readinessObstacle } from './instances/readiness.ts'
 import { ServerAddresses } from './instances/server-addresses.ts'
-import { TargetGuard } from './instances/target-guard.ts'
+import { TargetGuard, unconfirmedService } from './instances/target-guard.ts'
 import { Listeners } from './listeners/listeners.ts'
 import { portFacts } from './listeners/port-conflicts.ts'
 import { singleAddress } from './listeners/ports.ts'
@@ -277,7 +277,7 @@ export class WebProxy {
           lookup: this.#servers.failureOf(one.route),
           isRelieved: view.isRelieved,
           exchange: this.clusters.exchangeOf(one.route),
-          closed: this.guard.problemOf(one.route, view.targetRule)
+          closed: this.guard.problemOf(one.route, view.targetRule) ?? unconfirmedService(one.route, view)
         })),
       invalid: this.invalidRoutes(view), https: this.#https.problem, buckets: this.#bucketProblem,
       auth: this.#authProblems, exaggerating: this.admitted.exaggerating, address: this.#listeners.problem

@@ -1,5 +1,5 @@
 /** Checks a route or shadow that is written as a resource, and not by a command of this role. Pure. */
-import { isStream, ROUTE, SHADOW } from '@hivemind/contracts'
+import { ROUTE, SHADOW } from '@hivemind/contracts'
 import type { ResourceRow, ResourceVerdict, ResourceWrite } from '@hivemind/role'
 import { supportsAdminTargets } from './compat.ts'
 import type { Config } from './config.ts'
@@ -7,7 +7,9 @@ import type { GuardedView, TargetGuard } from './instances/target-guard.ts'
 import { pathProblem, permissionProblem } from './routes/permissions.ts'
 import { filedUsersProblem, withAdminRules, withOperatorRules } from './routes/protection.ts'
 import { type Route, readRoute, validRoute } from './routes/route.ts'
-import { addedServers, guardedChanges, type Targets, withChosenTargets, writeProblem } from './routes/target-rule.ts'
+import {
+  addedServers, guardedChanges, isApprovable, type Targets, withChosenTargets, writeProblem
+} from './routes/target-rule.ts'
 import { readShadow, targetsOf } from './selection/shadows.ts'
 import type { View } from './view.ts'
 
@@ -38,11 +40,14 @@ export function checkResource (
   const shieldProblem = 'host' in after ? guard.shieldProblem({ row, before: stored, after }, view) : null
   const refusal = isAdmin === true ? null : guard.changeProblem(after, present, targetRule) ?? shieldProblem
   if (refusal !== null) return refusal
-  const mayChoose = isAdmin === true && supportsAdminTargets(targetRule) && !('host' in after && isStream(after))
+  const mayChoose = isAdmin === true && supportsAdminTargets(targetRule) && isApprovable(after)
   const changed = guardedChanges(after, present)
   const unchosen = isAdmin === true ? definition : withOperatorRules(definition, changed)
   if (!mayChoose) return writeProblem(after, present, targetRule) ?? { definition: unchosen }
-  const chosen = withChosenTargets(definition, after, addedServers(after, present).map(({ text }) => text))
+  const added = [
+    ...addedServers(after, present).map(({ text }) => text), ...after.to.filter(text => !present?.to.includes(text))
+  ]
+  const chosen = withChosenTargets(definition, after, added, targetRule)
   if (row.kind !== ROUTE.name || !view.canMarkRules) return { definition: chosen }
   return { definition: withAdminRules({ ...row, definition: chosen }, changed) }
 }

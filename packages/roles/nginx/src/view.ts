@@ -8,7 +8,9 @@ import {
   ROUTES, readRows, SERVICE_TAG, SOLE_WRITER_TAG
 } from '@hivemind/contracts'
 import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
-import { hasLegacyManifest, legacyBalancerIds, pendingUpgrade, supportsAdminRules, supportsShadows } from './compat.ts'
+import {
+  hasLegacyManifest, legacyBalancerIds, pendingUpgrade, supportsAdminRules, supportsClosedServices, supportsShadows
+} from './compat.ts'
 import type { Config } from './config.ts'
 import { clustersOf } from './routes/clusters.ts'
 import { admitsByName, inheritGroups, membersOf, targetPool } from './routes/groups.ts'
@@ -19,6 +21,7 @@ import { definitionText, placeholderForInvalid, type Route, readRoute } from './
 import { isProxied, type ProxiedTarget, poolNameOf } from './routes/target.ts'
 import type { TargetRule } from './routes/target-rule.ts'
 import { type Certificates, selectCertificates } from './selection/certificates.ts'
+import { selectClosedServices } from './selection/closed-services.ts'
 import { isCpuWatched, leavingNodes, scaledServices, spareNodes } from './selection/machines.ts'
 import { type SeparatedOffer, separatedOffers, withoutNamesakes } from './selection/nat.ts'
 import { type Offer, type OwnOffer, selectOffers } from './selection/offers.ts'
@@ -103,6 +106,8 @@ export interface View extends Certificates {
   readonly canShadow: boolean
   /** Whether that manifest knows the field `adminRules` of routes. */
   readonly canMarkRules: boolean
+  /** Whether every balancer keeps it when an admin confirms a route to a closed service. */
+  readonly canConfirmServices: boolean
   readonly targetRule: TargetRule
   /** Instances of the services of routes that are left out for their address, or will be after the upgrade. */
   readonly refusedOffers: readonly Offer[]
@@ -115,6 +120,7 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
   const targetRule = {
     permitted: config.tcpPermitted,
     networks: adminNetworksIn(state.resources),
+    services: selectClosedServices(state.resources),
     behind: pendingUpgrade(state)
   }
   const all = selectOffers(state, config, targetRule)
@@ -140,6 +146,7 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
     shadows: selectShadows(state, offers, ({ host, port, node }) => instanceAt(host, port, node)),
     canShadow: supportsShadows(state),
     canMarkRules: supportsAdminRules(state),
+    canConfirmServices: supportsClosedServices(state),
     unclaimed: isClaimant(state) ? unclaimed : [],
     targetRule, ...isRelieved(state) && { isRelieved: true },
     isBehindNat: state.members.some(({ id, isBehindNat }) => id === state.self.id && isBehindNat),

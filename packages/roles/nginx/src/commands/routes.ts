@@ -24,7 +24,7 @@ import {
   withInheritedAccess, withKeptRules, withOperatorRules
 } from '../routes/protection.ts'
 import { definitionText, type Route, readRoute, settings, validRoute } from '../routes/route.ts'
-import { addedServers, guardedChanges, withChosenTargets } from '../routes/target-rule.ts'
+import { addedServers, guardedChanges, isApprovable, serviceProblem, withChosenTargets } from '../routes/target-rule.ts'
 import { checkUsers } from '../secrets/user-files.ts'
 import { natNotes } from '../selection/nat.ts'
 import type { View } from '../view.ts'
@@ -82,9 +82,8 @@ function revised (
   const route = readRoute({ id: '', name: '', definition })
   if (typeof route === 'string') throw new Error(route)
   const named = [...'to' in fields ? route.to : [], ...'clusters' in fields ? route.clusters ?? [] : []]
-  // For TCP, even an admin needs a permit.
-  const mayChoose = caller.isAdmin && supportsAdminTargets(view.targetRule) && !isStream(route)
-  const chosen = withChosenTargets(definition, route, mayChoose ? named : [])
+  const mayChoose = caller.isAdmin && supportsAdminTargets(view.targetRule) && isApprovable(route)
+  const chosen = withChosenTargets(definition, route, mayChoose ? named : [], view.targetRule)
   const mayMark = caller.isAdmin && view.canMarkRules
   return mayMark ? withAdminRules({ definition: chosen, tags }, Object.keys(fields)) : chosen
 }
@@ -109,6 +108,9 @@ async function checkRoute (
   const route = readRoute(row)
   if (typeof route === 'string') throw new Error(route)
   const { config, view, caller } = context
+  const present = [...view.routes, ...view.unserved].find(({ id }) => id === row.id)
+  const refusal = caller.isAdmin ? null : serviceProblem(route, present, view.targetRule)
+  if (refusal !== null) throw new Error(refusal)
   // Whether the port of a TCP route is free differs between nodes, so that is not checked here.
   const problem = formatProblem(route, view) ?? pathProblem(route, config) ?? permissionProblem(route, config) ??
     (isStream(route) ? ownPortProblem(route, config) : await proxy.testRoute(route, context))

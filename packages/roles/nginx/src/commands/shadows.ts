@@ -5,7 +5,7 @@ import * as z from 'zod'
 import { supportsAdminTargets } from '../compat.ts'
 import { checkServers } from '../instances/server-addresses.ts'
 import { targetPool } from '../routes/groups.ts'
-import { serversOf } from '../routes/target-rule.ts'
+import { serversOf, serviceProblem } from '../routes/target-rule.ts'
 import {copyProblem,
   hasEnded, readShadow, type SelectedShadow, type Shadow, targetsOf
 } from '../selection/shadows.ts'
@@ -82,7 +82,8 @@ const writes: RouteAsks = {
       const shadow = readShadow({ id: '', name, version: 0, definition })
       if (typeof shadow === 'string') throw new Error(shadow)
       const { caller: { isAdmin }, view } = context
-      const problem = startProblem(shadow, view)
+      const problem =
+        startProblem(shadow, view) ?? (isAdmin ? null : serviceProblem(targetsOf(shadow), undefined, view.targetRule))
       if (problem !== null) throw new Error(problem)
       const servers = serversOf(targetsOf(shadow))
       if (!isAdmin) await checkServers(servers, view.targetRule)

@@ -12,7 +12,8 @@ import { uniqueKeyOf } from '../routes/match.ts'
 import { isDeployed, shields } from '../routes/protection.ts'
 import type { Route } from '../routes/route.ts'
 import {
-  closedProblem, guardedChanges, type NamedServer, permitFor, serversOf, type TargetRule, type Targets
+  closedProblem, closedServiceOf, closedServiceText, guardedChanges, type NamedServer, permitFor, serversOf,
+  serviceProblem, type TargetRule, type Targets
 } from '../routes/target-rule.ts'
 import type { ProxyContext, View } from '../view.ts'
 
@@ -56,6 +57,17 @@ function displacedRoutes ({ row, before, after }: RouteWrite, routes: readonly R
   return routes.filter(route => route.id !== row.id && matchText(route) === matchText(after))
 }
 
+/** A route to a closed service serves, whoever has added it. Unless it is the application's own, it is reported. */
+export function unconfirmedService (
+  route: Route, view: Pick<View, 'applications' | 'canConfirmServices' | 'targetRule'>
+): Problem | undefined {
+  const closed = view.canConfirmServices ? closedServiceOf(route, view.targetRule) : undefined
+  if (closed === undefined || route.adminTargets?.includes(closed.text) === true) return undefined
+  if (view.applications[route.id]?.application === closed.application) return undefined
+  const found = { route, target: closed.text, why: closedServiceText(closed) }
+  return problem('target-unconfirmed', `route/${route.name}`, found, { followsSettings: true })
+}
+
 export class TargetGuard {
   readonly #sources: GuardSources
   readonly #migration = new TargetRuleMigration()
@@ -73,7 +85,11 @@ export class TargetGuard {
    * target together with what protects it, such as the password and the path.
    */
   changeProblem (after: Targets, before: Targets | undefined, rule: TargetRule): string | null {
-    const why = this.#whyClosed(after, rule)
+    const problem = serviceProblem(after, before, rule)
+    if (problem !== null) return problem
+    // The deployer would lead its route back to the service, and keep what an operator had changed meanwhile.
+    const left = before && closedServiceOf(before, rule)
+    const why = left === undefined ? this.#whyClosed(after, rule) : closedServiceText(left)
     const fields = why === undefined ? [] : guardedChanges(after, before)
     return fields.length === 0 ? null : `only an admin may change ${fields.join(', ')}, since the target ${why}`
   }
@@ -98,8 +114,10 @@ export class TargetGuard {
     return null
   }
 
-  /** Why a target that an admin has chosen is closed to operators; undefined if there is no such target. */
+  /** Why a service, or a server that an admin has chosen, is closed to operators; undefined if no target is. */
   #whyClosed (targets: Targets, rule: TargetRule): string | undefined {
+    const service = closedServiceOf(targets, rule)
+    if (service !== undefined) return closedServiceText(service)
     const [why] = serversOf(targets).filter(({ isExempt }) => isExempt).flatMap(({ host: name, port }) => {
       const hosts = this.#sources.addressesOf(name)
       return hosts.length === 0

@@ -9,7 +9,7 @@ import { HANG_ADVICE } from './connect-advice.ts'
 import { criticalIf, NGINX_OUTPUT, PORT_ADVICE, PROGRAM_TYPES, type Relief } from './program.ts'
 import { type LargeHeaders, raisingSteps } from './response-headers.ts'
 import {
-  type ClosedTarget, closedTargetRemedy, connectionCause, connectionRemedy, type FailedConnection,
+  type ClosedTarget, closedServiceRemedy, closedTargetRemedy, connectionCause, connectionRemedy, type FailedConnection,
   type FailedHandshake, noInstanceCause, noInstanceRemedy, othersText, type Vacancy
 } from './route-explanations.ts'
 
@@ -190,10 +190,12 @@ export const problemTypes = {
 
   'target-unconfirmed': defineProblem({
     about: ['route'], severity: 'info', adminOnly: true,
-    meaning: 'A route leads to a closed address, and no admin has confirmed it.',
-    advice: 'An admin names the target again, or adds it to `tcpPermitted`.',
-    cause: ({ target, why }: ClosedTarget) => `no admin has confirmed ${target}, and ${why}`,
-    remedy: closedTargetRemedy
+    meaning: 'A route leads to a closed address or to a service of an admin-only application, and no admin has ' +
+      'confirmed it.',
+    advice: 'An admin names the target again, or adds its address to `tcpPermitted`.',
+    cause: ({ target, why }: ClosedTarget | Pick<ClosedTarget, 'route' | 'target' | 'why'>) =>
+      `no admin has confirmed ${target}, and ${why}`,
+    remedy: closed => 'permit' in closed ? closedTargetRemedy(closed) : closedServiceRemedy(closed)
   }),
 
   'cluster-unusable': defineProblem({

@@ -119,6 +119,14 @@ export interface ClosedTarget {
   readonly isUpgrading: boolean
 }
 
+export const closedServiceRemedy = (
+  { route: { name }, target }: Pick<ClosedTarget, 'route' | 'target'>
+): readonly Step[] => [
+  step('Check who can use the route (', hivemind`route show ${name}`, ').'),
+  step('If that is intended, an admin names the target again: ', hivemind`route change ${name} --to ${target}`, '.'),
+  step('Otherwise remove it: ', hivemind`route remove ${name}`)
+]
+
 export function closedTargetRemedy ({ route, target, permit, isUpgrading }: ClosedTarget): readonly Step[] {
   const { name, to, clusters = [], adminTargets = [] } = route
   const permitting = `If that is intended, an admin ${isUpgrading ? 'finishes the upgrade, and ' : ''}` +

@@ -10,7 +10,7 @@ const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
 const guard = new TargetGuard({ addressesOf: host => ADDRESSES[host] ?? [host], sent: () => ({}) })
 
 const problemOf = (settings: object) =>
-  guard.problemOf(route('shop.test', '/', FIRST, settings), { permitted: [], networks: [], behind: null })
+  guard.problemOf(route('shop.test', '/', FIRST, settings), { permitted: [], networks: [], services: [], behind: null })
 const namedBy = (settings: object) => problemOf(settings)?.steps?.flatMap(({ command }) => command?.at(-1) ?? [])
 
 t.test('the command is offered if it approves only the explained target', async t => {

@@ -50,6 +50,7 @@ t.test('a resource has a closed address only with a permit, or by the choice of 
   const rule = {
     permitted: ['tcp://127.0.0.1:81'],
     networks: [{ subnet: '10.208.0.0/22', application: 'ci' }],
+    services: [],
     behind: null
   }
   const problem = (to: string, more = {}): string | null =>

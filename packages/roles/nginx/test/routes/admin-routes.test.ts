@@ -12,7 +12,8 @@ type Definition = ResourceRow['definition']
 
 const LOCAL = 'http://127.0.0.1:9000'
 const VIEW = {
-  routes: [], unserved: [], targetRule: { permitted: ['tcp://127.0.0.1:9001'], networks: [], behind: null }
+  routes: [], unserved: [],
+  targetRule: { permitted: ['tcp://127.0.0.1:9001'], networks: [], services: [], behind: null }
 }
 const chosen = (target: string): Definition => ({ to: [target], adminTargets: [target] })
 const routeTo = (target: string): Definition =>

@@ -110,7 +110,7 @@ export const ROUTE = defineKind('route', {
     .describe('The settings that the file of an application has taken over, and the values that they had before.'),
   adminRules: z.boolean().optional()
     .describe('An admin has set the access rules or the `return` of this path, which may protect a closed target.'),
-  adminTargets: targetList('Entries of `to` and `clusters` that an admin has chosen, which may lead to any address.'),
+  adminTargets: targetList('Entries of `to` and `clusters` that an admin has chosen, which may lead to any address or service.'),
   inheritedTargets: targetList('Entries at a closed address that no admin has confirmed. They serve, and are reported.')
 })
 export type RouteDefinition = DefinitionOf<typeof ROUTE>
