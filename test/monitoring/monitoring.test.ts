@@ -169,7 +169,7 @@ t.test('an operator mutes a problem, which stays listed, and only an admin one o
 t.test('a problem ends when it is repaired, and its mute with it', async t => {
   for (const name of ['pump1', 'pump-safe']) await ran(`resource remove fault/${name} --yes`)
   await ran('resource create fault throw')
-  t.match(await problem('role-failing'), { object: 'role/fault-finder', cause: /the file is locked/, nodes: ['d'] })
+  t.match(await problem('role-failing'), { object: 'role/fault-finder', cause: /reconcile threw/, nodes: ['d'] })
   await ran('resource create fault crash')
   await until('the crashes', async () => (await problemsAt('b')).some(({ cause }) => /keeps exiting/.test(cause)))
   for (const name of ['crash', 'throw']) await ran(`resource remove fault/${name} --yes`)

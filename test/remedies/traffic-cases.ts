@@ -53,7 +53,7 @@ const NGINX = casesOf('nginx', [
     compute: () => ([null, 'manifest'] as const).flatMap(behind => {
       const local = { ...route('site.test', '/', `http://127.0.0.1:${SERVER_PORT}`), name: 'site.test' }
       const guard = new TargetGuard({ addressesOf: host => [host], sent: () => ({}) })
-      const closed = guard.problemOf(local, { permitted: [], networks: [], behind })
+      const closed = guard.problemOf(local, { permitted: [], networks: [], services: [], behind })
       return routeProblem({ ...SHOP, route: local, closed }) ?? []
     })
   },

@@ -68,7 +68,10 @@ t.test('the inspector listens on loopback only', async t => {
 })
 
 t.test('the command warns that every account can use the inspector', async t => {
-  t.match(dev.command.written(), /warning: the debugger needs no password, .* every account on this machine can run code/)
+  t.match(
+    dev.command.written(),
+    /warning: the debugger needs no password, .* every account on this machine can run code/
+  )
 })
 
 t.test('a role rests at a breakpoint, and goes on in the same process and under the same fence', async t => {

@@ -197,15 +197,23 @@ t.test('only an admin adds or opens a route to a service of the application', as
     !/confirmed service:ci-runner/.test((await cluster.run(['problems', '-o', 'json'])).stdout), 120_000)
 
   for (const [ask, input] of [
-    ['route-add', { match: 'x.test', to }], ['route-add', { match: 'tcp:9002', to }],
-    ['route-change', { route: 'hidden.test', to }], ['route-change', { route: 'early.test', allow: [] }],
-    ['route-change', { route: 'ci.test', to: ['service:x'] }], ['shadow-start', { route: 'hidden.test', to }]
-  ] as const) await t.rejects(askAsOperator(ask, input), /a service of the admin-only application ci/, JSON.stringify(input))
+    ['route-add', { match: 'x.test', to }],
+    ['route-add', { match: 'tcp:9002', to }],
+    ['route-change', { route: 'hidden.test', to }],
+    ['route-change', { route: 'early.test', allow: [] }],
+    ['route-change', { route: 'ci.test', to: ['service:x'] }],
+    ['shadow-start', { route: 'hidden.test', to }]
+  ] as const)
+    await t.rejects(askAsOperator(ask, input), /a service of the admin-only application ci/, JSON.stringify(input))
   await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to }), /admin-only application ci/)
   await t.resolves(askAsOperator('route-change', { route: 'early.test', timeoutSeconds: 5 }))
   t.match(await hivemind('route show early.test -o json'), /adminTargets/)
   await hivemind('app stop ci --yes')
-  await t.rejects(askAsOperator('route-add', { match: 'x.test', to }), /admin-only application ci/, 'while it is stopped')
+  await t.rejects(
+    askAsOperator('route-add', { match: 'x.test', to }),
+    /admin-only application ci/,
+    'while it is stopped'
+  )
 })
 
 t.test('the bridge of the application cannot be that of another network', async t => {

@@ -100,8 +100,12 @@ async function discardAsOperator (name: string): Promise<string> {
   const params = { name: 'placement', ask: 'volume-discard' }
   const { item } = await operator.call('role-look', { params, query: { input: JSON.stringify({ name }) } }, PATIENT)
   const { on, ...input } = item.answer as { on: string, vm: string, force: boolean }
-  return await operator.call('role-ask', { params: { name: 'hypervisor', ask: 'discard' }, body: { input, on } }, PATIENT)
-    .then(() => 'ok', (error: Error) => error.message)
+  return await operator
+    .call('role-ask', { params: { name: 'hypervisor', ask: 'discard' }, body: { input, on } }, PATIENT)
+    .then(
+      () => 'ok',
+      (error: Error) => error.message
+    )
 }
 
 t.test('an operator does not discard the disk that an admin needs to undo a restore', async t => {

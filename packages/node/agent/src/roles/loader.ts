@@ -98,6 +98,7 @@ export class RoleLoader {
     this.#node = {
       calls, storage: rest.storage, problems: rest.problems, backup: rest.backup, audit: secrets.audit,
       self: { id: kernel.self, name: kernel.name }, dataDirectory, log: this.#messages.beside(log), broadcasts,
+      keepError: (...error) => this.#messages.keepError(...error),
       control: () => kernel.control, now: () => runtime.wallClock.now(), reach: async () => await this.reach(),
       degraded: () => isDegraded(kernel), behindNat: rest.behindNat, development,
       events: rest.events, retainEntries: rest.retainEntries, appliedIndex: runtime.appliedIndex,
@@ -172,7 +173,9 @@ export class RoleLoader {
   }
 
   /** Status of a role on this node; null when it does not run here. */
-  status (name: string): LocalRoleStatus | null { return this.#loaded?.localStatus(name) ?? null }
+  status (name: string, withErrors = false): LocalRoleStatus | null {
+    return this.#loaded?.localStatus(name, withErrors) ?? null
+  }
 
   /** Null while this node has no roles. */
   get reports (): RoleReports | null { return this.#loaded?.reports ?? null }

@@ -22,8 +22,13 @@ export interface ReportingRole {
   readonly manifest: RoleSpec | null
   readonly writeLoop: string
   readonly keepsExiting: boolean
-  localStatus (): LocalRoleStatus
+  localStatus (withErrors?: boolean): LocalRoleStatus
   ask (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number): Promise<unknown>
+}
+
+interface ReportOptions extends ConsumedLog {
+  /** Write to the log of a role. */
+  readonly warn: (role: string, message: string) => void
 }
 
 const ANSWER_MS = 2_000
@@ -35,25 +40,27 @@ export class RoleReports {
   readonly #node: string
   readonly #roles: ReadonlyMap<string, ReportingRole>
   readonly #control: () => Pick<Control, 'roles' | 'members'>
-  readonly #log: ConsumedLog
+  readonly #options: ReportOptions
   readonly #crashLoopOf: (role: string) => CrashLoop | null
   /**
    * What each role reported last. The problems stay listed while the role does not answer, because silence does not
    * mean that they are solved.
    */
   readonly #reported = new WeakMap<ReportingRole, readonly Finding[]>()
+  /** What the function `problems` of a role threw last, so that a repeated error is logged once. */
+  readonly #thrown = new WeakMap<ReportingRole, string>()
   readonly #consumerWatches = new WeakMap<ReportingRole, ConsumerWatch>()
 
   /** @param roles - those that this node holds, by name */
   constructor (
     node: string, roles: ReadonlyMap<string, ReportingRole>, control: () => Readonly<Control>,
-    crashLoopOf: (role: string) => CrashLoop | null, log: ConsumedLog
+    crashLoopOf: (role: string) => CrashLoop | null, options: ReportOptions
   ) {
     this.#node = node
     this.#roles = roles
     this.#control = control
     this.#crashLoopOf = crashLoopOf
-    this.#log = log
+    this.#options = options
   }
 
   async findings (): Promise<readonly Finding[]> {
@@ -76,7 +83,7 @@ export class RoleReports {
   }
 
   #consumerWatchOf (name: string, role: ReportingRole): ConsumerWatch {
-    const watch = this.#consumerWatches.get(role) ?? new ConsumerWatch(name, this.#node, this.#log)
+    const watch = this.#consumerWatches.get(role) ?? new ConsumerWatch(name, this.#node, this.#options)
     this.#consumerWatches.set(role, watch)
     return watch
   }
@@ -90,6 +97,7 @@ export class RoleReports {
       { afterMs: isSilent ? SILENT_MS : undefined })
     try {
       const answer = await role.ask(LIST_PROBLEMS, null, true, ANSWER_MS)
+      this.#thrown.delete(role)
       if (answer === null) return []
       const { valid, invalid } = validEntries(answer, parseProblems)
       this.#reported.set(role, valid.map(problem => ({ ...problem, role: name })))
@@ -97,7 +105,11 @@ export class RoleReports {
     } catch (error) {
       const code = error instanceof HivemindError ? error.code : ''
       if (code === 'HIVE_ROLE_ELSEWHERE' || code === 'HIVE_ROLE_ENDED') return []
-      return [unknown((error as Error).message, code !== 'HIVE_ROLE_DECLINED')]
+      const { message } = error as Error
+      if (code !== 'HIVE_ROLE_DECLINED' || !isOfTeam) return [unknown(message, code !== 'HIVE_ROLE_DECLINED')]
+      if (this.#thrown.get(role) !== message) this.#options.warn(name, `problems failed: ${message}`)
+      this.#thrown.set(role, message)
+      return [unknown('its function problems threw an error, which role logs shows')]
     }
   }
 

@@ -22,6 +22,7 @@ import type { CheckTerms } from './inspection/shipped-kinds.ts'
 import { StandbyProcesses } from './inspection/standby-process.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import { type NodeServices, roleDirectory } from './process/node-services.ts'
+import { withholding } from './process/withheld-errors.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 import { broadcastRequests } from './requests/broadcast-delivery.ts'
 import { membershipRequests, needsRequests } from './requests/membership.ts'
@@ -79,20 +80,26 @@ export class Roles {
     this.inspection = new RoleInspection({
       ...node, main: this.#main, sources: this.#sources, presentSettings: () => this.#presentSettings()
     })
+    const withhold = withholding(node)
     this.#tasks = new TaskRunner({
-      self, control, degraded, request, log, directory: this.#directory('.outcomes'),
+      self, control, degraded, request, log, withhold, directory: this.#directory('.outcomes'),
       actionRunner: role => this.#supervisors.get(role), originOf: task => originOfTask(node, control(), task)
     })
     this.#secrets = new RoleSecrets(node)
     this.reports = new RoleReports(self.name, this.#supervisors, control, role => this.#footprint.crashLoopOf(role), {
-      retainEntries: node.retainEntries,
+      retainEntries: node.retainEntries, warn: (role, message) => log.warn({ role }, message),
       movedIndex (name, consumer) {
         const role = control().roles.get(name)
         return role && consumerAt(control(), role, consumer, self.id)?.movedIndex
       }
     })
-    this.#rollingUpdate = new RollingUpdate({ ...node, offered: role => this.#footprint.offered(role) }, RECONCILE_MS)
-    this.#held = new HeldRoles(this.#directory('.held'), facts => { if (!this.#stopped) node.publishFacts(facts) })
+    this.#rollingUpdate = new RollingUpdate(
+      { ...node, withhold, offered: role => this.#footprint.offered(role) },
+      RECONCILE_MS
+    )
+    this.#held = new HeldRoles(this.#directory('.held'), facts => {
+      if (!this.#stopped) node.publishFacts(facts)
+    })
     this.#failed = new FailedRoles(node)
     this.#leases = new RoleLeases({
       self: self.id, control, endedGrants: node.endedGrants, catchUp: node.catchUp, silentMs: node.silentMs,
@@ -175,8 +182,8 @@ export class Roles {
     this.#stopping.delete(name)
   }
 
-  localStatus (name: string): LocalRoleStatus | null {
-    const status = this.#supervisors.get(name)?.localStatus()
+  localStatus (name: string, withErrors = false): LocalRoleStatus | null {
+    const status = this.#supervisors.get(name)?.localStatus(withErrors)
     if (status === undefined) return null
     return { ...withCrashLoop(status, this.#footprint.crashLoopOf(name)), missingSecrets: this.#secrets.missing(name) }
   }

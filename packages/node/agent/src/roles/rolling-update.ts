@@ -17,12 +17,13 @@ import { lacksAdmission } from '../compat.ts'
 import { RunningTime } from '../os/time.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import type { NodeServices } from './process/node-services.ts'
+import { updateSubject, updateSummary, type Withhold } from './process/withheld-errors.ts'
 import type { AnswerPart, RoleAsk } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 import type { ReportingRole } from './role-reports.ts'
 import { type AskProblems, RegressionCheck } from './supervision/regression-check.ts'
 
-type RollingUpdateOptions = AdmissionOptions & Pick<NodeServices, 'self' | 'request'>
+type RollingUpdateOptions = AdmissionOptions & Pick<NodeServices, 'self' | 'request'> & { readonly withhold: Withhold }
 
 /** The local process of a role, and the revision that it runs. */
 export interface SupervisedRole extends Pick<ReportingRole, 'localStatus' | 'ask'> { readonly revision: number }
@@ -98,7 +99,7 @@ export class RollingUpdate {
   /** Why the new version does not work; empty when it does, null while that is unknown. */
   #problemOf (turn: Turn, role: SupervisedRole | undefined): string | null {
     const now = this.#time.ms
-    const status = role?.revision === turn.revision ? role.localStatus() : null
+    const status = role?.revision === turn.revision ? role.localStatus(true) : null
     if (status?.state === 'ready' && status.problem === '') {
       turn.trial ??= new AdmissionTrial(async waitedMs => await askAdmission(this.#options, turn.role, waitedMs), now)
       const verdicts = [turn.regression ? turn.regression.problem(now) : '', turn.trial.problem(now)]
@@ -116,9 +117,13 @@ export class RollingUpdate {
     return now - turn.beganMs < READY_MS_MAX ? null : `it was not ready after ${READY_MS_MAX / 1_000} s: ${reason}`
   }
 
-  async #report (key: string, { role, revision }: Turn, problem: string): Promise<void> {
+  async #report (key: string, { role, revision, trial }: Turn, found: string): Promise<void> {
     this.#reporting.add(key)
-    const { self, request } = this.#options
+    const { self, request, withhold } = this.#options
+    // The verdict of a balancer has no words of the role.
+    const summary =
+      trial !== undefined && trial.reason !== '' && found.endsWith(trial.reason) ? found : updateSummary(found)
+    const problem = found === '' ? '' : withhold(role, updateSubject(revision), found, summary)
     const body: EntryBodies['role-update-reported'] = { role, member: self.id, revision, problem: truncate(problem) }
     const draft = draftOf('role-update-reported', body, { actor: `node:${self.name}`, reason: '' })
     await request({ type: 'propose', drafts: [draft] }, REPORT_MS)
@@ -221,6 +226,9 @@ export class AdmissionTrial {
     this.#ask = ask
     this.#beganMs = nowMs
   }
+
+  /** Why the balancers have not admitted the instances, by their last answer. */
+  get reason (): string { return this.#last.reason }
 
   /** Ask again if that is due. @returns why the update must stop; empty when it can go on, null while unknown */
   problem (nowMs: number): string | null {

@@ -30,6 +30,7 @@ import { decodeEnvelope } from '@hivemind/wire'
 import { draftOf } from '../calls/drafts.ts'
 import type { Logger } from '../os/logging.ts'
 import type { NodeServices } from './process/node-services.ts'
+import { FAILED_ACTION, taskSubject, type Withhold } from './process/withheld-errors.ts'
 
 /** The part of a role supervisor that runs actions. */
 export interface ActionRunner {
@@ -47,6 +48,7 @@ interface TaskRunnerOptions extends Pick<NodeServices, 'self' | 'degraded' | 're
   /** Who ordered a task, and why. Never rejects. */
   readonly originOf: (task: Task) => Promise<Origin>
   readonly log: Pick<Logger, 'warn'>
+  readonly withhold: Withhold
 }
 
 /** Attempts that run on this node at once; more wait. */
@@ -194,15 +196,20 @@ export class TaskRunner {
     const action = { task: task.id, attempt: row.attempt, action: task.action, input: task.input, ...origin }
     const runner = this.#options.actionRunner(task.role)
     const { signal } = current.cancel
-    const result = signal.aborted
+    const ending = signal.aborted
       ? CANCELLED
       : runner?.canAct === true
         ? await runner.act(action, signal)
         : ROLE_STOPPED
+    const result = ending.outcome === 'failed' ? this.#withoutError(task, row, ending) : ending
     if (this.#stopped && result.outcome === 'interrupted') return // The next process of the agent reports it.
     current.phase = 'reporting'
     if (result.outcome !== 'interrupted') this.#save(action, result)
     await this.#report(row, current, result)
+  }
+
+  #withoutError ({ id, role }: Task, { attempt }: LedgerRow, result: ActionResult): ActionResult {
+    return { ...result, problem: this.#options.withhold(role, taskSubject(id, attempt), result.problem, FAILED_ACTION) }
   }
 
   #save ({ task, attempt }: ActionRequest, result: ActionResult): void {

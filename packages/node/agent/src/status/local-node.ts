@@ -107,7 +107,7 @@ export interface LocalNode {
   /** Wait until a node that has just joined knows whether it is one of them. */
   whenNatChecked (): Promise<void>
   /** Status of a role on this node; null when it does not run here. */
-  roleStatus (name: string): LocalRoleStatus | null
+  roleStatus (name: string, withErrors?: boolean): LocalRoleStatus | null
   /** Why a role that this node lost could not clean up; empty if nothing has failed. */
   roleCleanupProblem (name: string): string
   /**

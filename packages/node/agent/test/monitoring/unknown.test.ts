@@ -32,7 +32,7 @@ t.test('an invalid entry in the answer of a role erases no other', async t => {
       manifest: null, writeLoop: '', keepsExiting: false, ask: async () => [LEAK, entry],
       localStatus: () => ({ state: 'ready', problem: '', crashes: 0 }) as never
     }
-    const log = { retainEntries: 2_000, movedIndex: () => 1 }
+    const log = { retainEntries: 2_000, movedIndex: () => 1, warn () {} }
     const found = await new RoleReports('b', new Map([['pumps', role]]), start, () => null, log).findings()
     t.match(found[0]?.remedy, /^Correct that in the code .* role update pumps$/)
     t.strictSame(linesOf(found),

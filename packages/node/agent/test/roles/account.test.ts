@@ -86,6 +86,7 @@ function runRole (t: Test, dataDirectory: string, over: Partial<Role>, code: str
     degraded: () => false, isBlocked: () => false, log: { info: write, warn: write } as never,
     topics: () => new Map(), publish: () => {}, publishFacts: () => {},
     hostFacts: () => null, endedGrants: () => [], catchUp: async () => true, silentMs: async () => null,
+    keepError () {},
     calls: new PeerCalls(), behindNat: () => new Map(), storage: { wal: {}, db: {} } as never, retainEntries: 2_000,
     events: {} as never, appliedIndex: {} as never,
     readSecret: async () => { throw new Error('there are no secrets') },
@@ -96,7 +97,7 @@ function runRole (t: Test, dataDirectory: string, over: Partial<Role>, code: str
   t.teardown(async () => { await roles.stop() })
   const awaitStatus = async (holds: (status: LocalRoleStatus) => boolean): Promise<LocalRoleStatus> =>
     await until(String(holds), () => {
-      const status = roles.localStatus('pages')
+      const status = roles.localStatus('pages', true)
       if (status === null || !holds(status)) throw new Error(`the status is ${JSON.stringify(status)}`)
       return status
     })

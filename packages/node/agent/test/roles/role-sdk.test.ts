@@ -11,7 +11,7 @@ t.test('a reconcile that does not return is reported, and so are invalid facts a
   grant('shouts', 8)
   await until('the time that it takes', () => (roles.localStatus('hangs')?.reconcilingMs ?? 0) > 0)
   const { problem, state } = await until('the error', () => {
-    const found = roles.localStatus('shouts')
+    const found = roles.localStatus('shouts', true)
     return found?.state === 'failing' && found
   })
   t.equal(state, 'failing')

@@ -33,7 +33,7 @@ for (const [name, code, seen] of BAD) {
     enable(role(name, writeSimpleRole(name, code)))
     grant(name, 7)
     const status = await until('two exits', (): LocalRoleStatus | null => {
-      const found = roles.localStatus(name)
+      const found = roles.localStatus(name, true)
       return (found?.crashes ?? 0) > 1 ? found : null
     })
     t.match(status.lastEnd, seen)

@@ -59,6 +59,7 @@ function makeNode (directory = mkdtempSync(join(root, 'm-'))) {
   const startAgent = () => {
     const runs: Run[] = []
     const tasks = new TaskRunner({
+      withhold: (_role, _subject, error) => error,
       originOf: async () => ({}),
       self: { id: SELF, name: 'a' }, directory, control: () => control, degraded: () => conditions.degraded,
       log: { warn () {} } as never,

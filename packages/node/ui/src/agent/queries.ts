@@ -5,7 +5,8 @@ import type {
   AppStatus, BackupEntry, JobStatus, LogLine, LogPlaces, RouteHistoryRow, RunStatus, ShadowReport, StoredVariable
 } from '@hivemind/contracts'
 import {
-  blamesProgram, decidingLines, LOG_LEAD_MS, logRequests, placesRequest, type Suspect, type WaysBack, waysBackRequest
+  blamesProgram, decidingLines, type ErrorRequest, LOG_LEAD_MS, logRequests, placesRequest, type RoleSymptom,
+  roleErrorLine, type Suspect, type WaysBack, waysBackRequest
 } from '@hivemind/contracts/diagnosis'
 import { mergeRouteHistories } from '@hivemind/contracts/route-history'
 import type { Span } from '../model/series.ts'
@@ -181,6 +182,10 @@ export const decidingLine = (suspect: Suspect) =>
       )[0]
     }
   })
+
+export const roleError = (problem: RoleSymptom, { route, args }: ErrorRequest) =>
+  query(['role-error', problem.type, problem.object, problem.cause], [], SETTLED_MS, async () =>
+    ({ value: await call(route, args as never).then(reply => roleErrorLine(problem, reply), () => undefined) }))
 
 export const waysBack = (suspect: Suspect) =>
   query(['ways-back', suspect], ['resources/hivemind-app'], SETTLED_MS, async () =>

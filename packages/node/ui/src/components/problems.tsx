@@ -2,7 +2,7 @@
 import type { ClusterProblem } from '@hivemind/api'
 import { problemKey, underCauses } from '@hivemind/api/health'
 import { withoutQuote } from '@hivemind/base/problems'
-import { chooseSuspects, quoteLead, type Suspect, withWaysBack } from '@hivemind/contracts/diagnosis'
+import { chooseSuspects, quoteLead, roleErrorRequest, type Suspect, withWaysBack } from '@hivemind/contracts/diagnosis'
 import type { JSX } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
 import { mute, repairsOf, unmute } from '../agent/actions.ts'
@@ -94,10 +94,13 @@ interface ListedProps extends ProblemProps {
 
 function Problem ({ problem: reported, suspect, under }: ListedProps): JSX.Element {
   const { value: line } = useQuery(suspect !== undefined && queries.decidingLine(suspect))
+  const request = roleErrorRequest(reported)
+  const { value: error } = useQuery(request !== undefined && queries.roleError(reported, request))
   const { value: ways } = useQuery(suspect !== undefined && queries.waysBack(suspect))
   const problem = withWaysBack(reported, ways)
   const replica = suspect?.replica ?? line?.replica
-  const quote = line && <>{quoteLead(problem, line)}<samp>{line.text}</samp></>
+  const quoted = line ?? error
+  const quote = quoted && <>{quoteLead(problem, quoted)}<samp>{quoted.text}</samp></>
   const { type, object, severity, cause, remedy, since, muted, nodes } = problem
   return <div class='problem'>
     <div class='line'>

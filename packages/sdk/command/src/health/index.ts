@@ -2,5 +2,6 @@
 export * from './checks.ts'
 export * from './explanations.ts'
 export * from './problems.ts'
+export * from './role-errors.ts'
 export * from './shadow-report.ts'
 export * from './status.ts'

@@ -9,6 +9,7 @@ import { remedyText, type ShownStep } from '@hivemind/base/problems'
 import type { LogLine, LogPlaces } from '../applications/logs.ts'
 
 export { decidingLines } from './deciding-line.ts'
+export { type ErrorRequest, type RoleSymptom, roleErrorLine, roleErrorRequest } from './role-errors.ts'
 
 /** The limits of one list of problems, however many replicas fail. */
 const SUSPECTS_MAX = 8

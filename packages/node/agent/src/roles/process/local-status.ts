@@ -93,6 +93,8 @@ export class RoleProgress {
   reconciledIndex = 0
   /** What went wrong in `reconcile` or the health check; empty when they work. */
   #problem = ''
+  /** The same without what the role has thrown. */
+  #summary = ''
   /** The line at which `reconcile` has failed last. */
   #failedAt: string | undefined
   /** The last error of each interval and schedule, by a name such as `schedules.noon`. */
@@ -102,6 +104,12 @@ export class RoleProgress {
   get problem (): string {
     const runs = [...this.#failedRuns].map(([name, problem]) => `${name}: ${problem}`)
     return [...this.#problem === '' ? [] : [this.#problem], ...runs].join('; ')
+  }
+
+  /** As `problem`, for callers who may not read the errors of the role. */
+  get summary (): string {
+    const runs = [...this.#failedRuns.keys()].map(name => `${name} threw an error`)
+    return [...this.#problem === '' ? [] : [this.#summary], ...runs].join('; ')
   }
 
   /** @returns a warning for the agent's log, or null */
@@ -124,6 +132,7 @@ export class RoleProgress {
     const isKnown = tries > 1 && at === this.#failedAt
     this.#failedAt = at
     this.#problem = locatedProblem(message, at)
+    this.#summary = 'reconcile threw an error'
     return isKnown ? null : `reconcile failed and is retried: ${this.#problem}`
   }
 
@@ -131,6 +140,7 @@ export class RoleProgress {
   #takeHealth ({ problem, stack }: ProgressReport & { type: 'health' }): string | null {
     const isKnown = problem === this.#problem
     this.#problem = problem ?? ''
+    this.#summary = stack === undefined ? this.#problem : 'its health check threw an error'
     return isKnown || stack === undefined ? null : `health failed: ${problem}`
   }
 

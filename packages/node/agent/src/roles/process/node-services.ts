@@ -25,6 +25,8 @@ export interface NodeServices {
   readonly self: { readonly id: NodeId, readonly name: string }
   readonly dataDirectory: string
   readonly log: Pick<Logger, 'info' | 'warn'>
+  /** Keep an error of a role for the callers who may read its log. */
+  readonly keepError: (role: string, subject: string, error: string) => void
   readonly audit: Audit
   readonly now: () => WallMs
   /** Only in the agent of `hivemind role dev`. */

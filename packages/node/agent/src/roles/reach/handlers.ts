@@ -35,7 +35,7 @@ interface LocalRoles {
   ask (role: string, ...request: Parameters<RoleSupervisor['ask']>): Promise<unknown>
   askStandby (role: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown>
   restart (role: string): void
-  localStatus (role: string): LocalRoleStatus | null
+  localStatus (role: string, withErrors: boolean): LocalRoleStatus | null
   programOutput (role: string): readonly ProgramOutput[]
 }
 
@@ -137,14 +137,14 @@ export const roleCallHandlers = (
   'role-restart': restartHandler(options),
 
   /**
-   * The status of its process, with its latest output and, if asked, that of its programs; null when it does not run.
+   * The status of its process, with its latest output; null when it does not run. `withPrograms` asks for what needs an
+   * operator: the output of its programs, and its errors.
    */
   async * 'role-status' (input, from) {
     const [{ role, withPrograms }, roles] = [input as AboutRole, await options.roles()]
-    const status = roles.localStatus(role)
-    yield status !== null && withPrograms === true && mayReadOutput(options, from)
-      ? { ...status, programs: roles.programOutput(role) }
-      : status
+    const hasOutput = withPrograms === true && mayReadOutput(options, from)
+    const status = roles.localStatus(role, hasOutput)
+    yield status !== null && hasOutput ? { ...status, programs: roles.programOutput(role) } : status
   },
 
   async * 'role-messages' (input, from) {

@@ -1,6 +1,8 @@
 /**
  * The messages of each role on this node, for `hivemind role logs`: a copy of the lines of the agent's log that name
  * the role. That log itself will not do, because it may go to a journal or a terminal, and its level may hide them.
+ *
+ * The errors of `withheld-errors.ts` have files of their own, so that a role which logs much does not push them out.
  */
 import { appendFileSync, mkdirSync, renameSync, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
@@ -12,6 +14,7 @@ import { FAILURE, type Failure } from '../process/failure-fields.ts'
 
 /** The file before it is kept too. Both fit into one answer to another node. */
 const FILE_BYTES_MAX = 256 * 1024
+const ERRORS = '.errors'
 const TEXT_MAX = 4_000
 const STACK_MAX = 8_000
 /** The fields that the agent's log hides as well. */
@@ -26,7 +29,11 @@ export interface MessageQuery {
   /** How many of the latest messages. */
   readonly count: number
   readonly sinceMs: number
+  /** Asks for the withheld errors with these subjects, in place of messages. */
+  readonly subjects?: readonly string[]
 }
+
+type Line = RoleMessage & { readonly subject?: string }
 
 export class MessageLog {
   readonly #directory: string
@@ -50,11 +57,20 @@ export class MessageLog {
   }
 
   /** @returns the oldest first. The query may come from another node. */
-  async read ({ role, count, sinceMs }: MessageQuery): Promise<readonly RoleMessage[]> {
-    const path = this.#pathOf(role)
+  async read ({ role, count, sinceMs, subjects }: MessageQuery): Promise<readonly Line[]> {
+    const path = this.#pathOf(role, subjects === undefined ? '' : ERRORS)
     if (path === null) return []
     const texts = await Promise.all([`${path}.1`, path].map(async one => await readFile(one, 'utf8').catch(() => '')))
-    return texts.join('').split('\n').flatMap(parseLine).filter(({ at }) => Date.parse(at) >= sinceMs).slice(-count)
+    const lines = texts.join('').split('\n').flatMap(parseLine).filter(({ at }) => Date.parse(at) >= sinceMs)
+    if (subjects === undefined) return lines.slice(-count)
+    const [wanted, latest] = [new Set([subjects].flat()), new Map(lines.map(line => [line.subject ?? '', line]))]
+    return [...latest].flatMap(([subject, line]) => wanted.has(subject) ? line : [])
+  }
+
+  keepError (role: string, subject: string, error: string): void {
+    const path = this.#pathOf(role, ERRORS)
+    const text = error.slice(0, TEXT_MAX)
+    if (path !== null) this.#write(path, { at: new Date().toISOString(), level: 'warn', subject, text })
   }
 
   #append (level: RoleMessage['level'], { role, ...fields }: Fields, message: string): void {
@@ -63,6 +79,12 @@ export class MessageLog {
     try {
       const line = messageOf(level, fields, message)
       this.#listener(String(role), line)
+      this.#write(path, line)
+    } catch { /* Its fields cannot be written as JSON. */ }
+  }
+
+  #write (path: string, line: Line): void {
+    try {
       const size = statSync(path, { throwIfNoEntry: false })?.size
       if (size === undefined) mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
       else if (size >= FILE_BYTES_MAX) renameSync(path, `${path}.1`)
@@ -71,8 +93,8 @@ export class MessageLog {
     } catch { /* A role must go on when the disk is full, which is a problem of its own. */ }
   }
 
-  #pathOf (role: unknown): string | null {
-    return typeof role === 'string' && NAMES.role.pattern.test(role) ? join(this.#directory, role) : null
+  #pathOf (role: unknown, suffix = ''): string | null {
+    return typeof role === 'string' && NAMES.role.pattern.test(role) ? join(this.#directory, role + suffix) : null
   }
 }
 
@@ -89,6 +111,6 @@ function textOf (message: string, fields: Fields): string {
   return (json === '{}' ? message : `${message} ${json}`).slice(0, TEXT_MAX)
 }
 
-function parseLine (line: string): readonly RoleMessage[] {
-  try { return [JSON.parse(line) as RoleMessage] } catch { return [] }
+function parseLine (line: string): readonly Line[] {
+  try { return [JSON.parse(line) as Line] } catch { return [] }
 }

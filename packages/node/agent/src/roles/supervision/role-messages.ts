@@ -14,6 +14,7 @@ import type { NodeServices } from '../process/node-services.ts'
 import type { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { logMessage } from '../process/role-process.ts'
 import type { DesiredState } from '../process/state-updates.ts'
+import { isOfTeam, STOPPED_ACTION } from '../process/withheld-errors.ts'
 import { Proposals } from '../requests/proposals.ts'
 import type { RoleRequests } from '../requests/role-requests.ts'
 import { WriteWatch } from './write-watch.ts'
@@ -84,7 +85,7 @@ export class RoleMessages {
         return null
       case 'asked': this.#audit(message, role.id); return null
       case 'answered': this.#calls.answer(message); return null
-      case 'acted': this.#actions.complete(message); return null
+      case 'acted': this.#actions.complete(withoutInterruptingError(message, role)); return null
       case 'publish': return this.#publish(message, caller)
       case 'observe': return this.#observe(message, caller)
     }
@@ -113,6 +114,10 @@ export class RoleMessages {
     return null
   }
 }
+
+/** An action that is aborted reports what it threw then, which would go into the log. */
+const withoutInterruptingError = (message: FromRole & { type: 'acted' }, role: Role): FromRole & { type: 'acted' } =>
+  message.outcome === 'interrupted' && isOfTeam(role) ? { ...message, problem: STOPPED_ACTION } : message
 
 /** What a proposal or a batch has put into the log, unless the role wrote it for a caller. */
 function ownWrites (message: RoleMessage, answer: FromAgent): ReadonlyArray<Parameters<WriteWatch['wrote']>[0]> {

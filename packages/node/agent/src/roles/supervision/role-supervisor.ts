@@ -22,6 +22,7 @@ import type { NodeServices } from '../process/node-services.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { RoleProcess } from '../process/role-process.ts'
 import { type DesiredState, StateSender } from '../process/state-updates.ts'
+import { isOfTeam, withoutErrors } from '../process/withheld-errors.ts'
 import { BroadcastDelivery } from '../requests/broadcast-delivery.ts'
 import { ProgressWatch } from './progress-watch.ts'
 import { RoleMessages, type RoleSupervisorOptions } from './role-messages.ts'
@@ -251,9 +252,15 @@ export class RoleSupervisor {
     return { ...about, views: viewProgress.safeParse(answer).data ?? 'working' }
   }
 
-  localStatus (): LocalRoleStatus {
+  /** @param withErrors - whether it may have what the code of a team's role has thrown */
+  localStatus (withErrors = false): LocalRoleStatus {
+    const isWhole = withErrors || !isOfTeam(this.#desired.role)
+    return isWhole ? this.#statusWith(this.#progress.problem) : withoutErrors(this.#statusWith(this.#progress.summary))
+  }
+
+  #statusWith (reported: string): LocalRoleStatus {
     const { reconciledIndex, report, ready } = this.#progress
-    const problem = this.#watch.problem || this.#progress.problem
+    const problem = this.#watch.problem || reported
     const { lastLines = [], reconcilingMs = 0, missingPackages = [] } = this.#process ?? {}
     const consumers = this.#consumers.loaded?.status() ?? []
     const refused = this.#refused || this.#launch.problem

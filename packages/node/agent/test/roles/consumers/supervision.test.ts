@@ -22,7 +22,7 @@ function consumingNode (t: Test, log: MemoryLog, over: Partial<Role> = {}) {
   Object.assign(node.control, { consumers: log.control.consumers })
   node.enable(role('ledger', code, { consumes: [log.spec], ...over }))
   node.grant('ledger', 7)
-  const status = () => node.roles.localStatus('ledger')
+  const status = () => node.roles.localStatus('ledger', true)
   return { lines: node.lines, status, orders: () => status()?.consumers?.[0] }
 }
 

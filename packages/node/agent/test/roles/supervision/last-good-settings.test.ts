@@ -17,11 +17,11 @@ t.test('a role keeps its last good settings, also after a restart of the agent, 
   first.grant('picky', 5)
   await until('the role', () => first.roles.localStatus('picky')?.state === 'ready')
   await first.roles.stop()
-  const { roles, enable, grant, drafts } = makeNode()
+  const { roles, enable, grant, drafts, keptErrors } = makeNode()
   enable(role('picky', at, { revision: 2, config: { key } }))
   grant('picky', 5)
   const status = await until('the old settings', () => {
-    const now = roles.localStatus('picky')
+    const now = roles.localStatus('picky', true)
     return now?.state === 'ready' ? now : null
   })
   t.match(status, { report: 'key ', problem: /^HIVE_ROLE_CONFIG: .*the last ones remain: picky on a: there is no key/ })
@@ -34,7 +34,8 @@ t.test('a role keeps its last good settings, also after a restart of the agent, 
   roles.reconcile()
   const report = await until('the report of a rolling update', () =>
     drafts.find(({ type }) => type === 'role-update-reported'))
-  t.match(report.body, { revision: 3, problem: /there is no key/ })
+  t.has(report.body, { revision: 3, problem: 'HIVE_ROLE_CONFIG: its settings cannot be used' })
+  t.match(keptErrors[0], /there is no key/, 'what the role has thrown stays on its node')
   await roles.stop()
 })
 

@@ -43,7 +43,7 @@ async function sleepingNode (t: Test, over: Partial<Role> = {}) {
     watches: { members: true, resources: [] }, actions: [{ name: 'yawn', about: 'Yawns.', repeatable: false }], ...over
   }))
   node.grant('sleeper', FENCE)
-  const status = () => roles.localStatus('sleeper')
+  const status = () => roles.localStatus('sleeper', true)
   await until('its sleep', () => status()?.asleep)
   const wake = (): void => { for (const [id, one] of control.members) control.members.set(id, { ...one, name: 'b' }) }
   return {

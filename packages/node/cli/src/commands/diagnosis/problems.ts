@@ -3,7 +3,7 @@ import { type ClusterProblem, errorOf } from '@hivemind/api'
 import { INCOMPLETE, verdictOf } from '@hivemind/api/health'
 import { didYouMean, EXIT, type ExitCode, HivemindError, hivemind, shellLine } from '@hivemind/base'
 import { defineCommand, timeIn, usageError } from '@hivemind/command'
-import { endedText, problemsText, reasonText } from '@hivemind/command/health'
+import { endedText, problemsText, reasonText, withRoleErrors } from '@hivemind/command/health'
 import {
   formatDuration, printable, reasonOf, reasonOption, resultOf, type Style, showOrWatch, showWritten
 } from '@hivemind/command/output'
@@ -16,7 +16,7 @@ export const problems = defineCommand({
   details: 'critical: users are affected. warning: they will be. info: worth knowing, and the cluster is healthy. A ' +
     'problem is listed when it has lasted ten seconds, and until it has been gone for 15. The exit code is 0 even if ' +
     'there are problems, and 7 when no voter answers, so that the list is incomplete. For monitoring, use ' +
-    'hivemind-lite health. The problem of a failing service quotes its output, if you may read that.',
+    'hivemind-lite health. The problem of a failing service or role quotes its error, if you may read its log.',
   examples: ['hivemind problems', 'hivemind problems --since 12h', 'hivemind problems -w', 'hivemind problems -o json'],
   operands: [],
   options: {
@@ -39,7 +39,7 @@ export const problems = defineCommand({
         const status = apps === undefined ? await client.call('status') : undefined // It is closed to deployers.
         const past = since === null ? null : await client.call('problem-history', { query: { since } })
           .catch(explainOldAgent('0.1.3', 'keeps no history of problems'))
-        const items = await diagnose(context, reply.items)
+        const items = await withRoleErrors(context, await diagnose(context, reply.items))
         const complete = reply.complete && past?.complete !== false
         exit = complete ? EXIT.ok : EXIT.degraded
         const verdict = status && verdictOf(status.item, status.meta)

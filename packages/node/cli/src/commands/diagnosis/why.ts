@@ -3,7 +3,7 @@ import type { Client, Explanation, Reply } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
 import type { WhyExtension } from '@hivemind/command/clients'
-import { type Answer, explanationsText, localZone } from '@hivemind/command/health'
+import { type Answer, explanationsText, localZone, withRoleErrors } from '@hivemind/command/health'
 import { resultOf, showOrWatch } from '@hivemind/command/output'
 import { explainOldAgent } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
@@ -48,10 +48,12 @@ async function withAdvice (
   return { ...explanation, causes: [first, ...others] }
 }
 
-/** Add the lines of logs with which the client of a role can explain a failure. */
+/** Add the error of a failing role, or the lines of logs with which the client of a role can explain a failure. */
 async function withLoggedErrors (
   context: Context, explanation: Explanation, extensions: readonly WhyExtension[]
 ): Promise<Answer> {
+  const [first] = await withRoleErrors(context, explanation.causes?.slice(0, 1) ?? [])
+  if (first?.logged !== undefined) return { ...explanation, logged: first.logged }
   for (const { loggedErrors } of extensions) {
     const logged = await loggedErrors?.(context, explanation)
     if (logged !== undefined) return { ...explanation, logged }

@@ -3,11 +3,13 @@ import { randomBytes } from 'node:crypto'
 import { type CronJob as ApiCronJob, errorOf } from '@hivemind/api'
 import { canonical, HivemindError, wallMs } from '@hivemind/base'
 import { type CronJob, chooseTargets, lastFinished, resolveJobTask, runsIn, type Task } from '@hivemind/control'
-import { failureOf, noteOf } from '../../../cron/results.ts'
+import { failureOf, firstFailedTarget, noteOf } from '../../../cron/results.ts'
 import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, checkOne, draft, proposeOne, proposeRepeatable, waitForApplied } from '../../call/write-commands.ts'
+import { ledgerRowOf } from './ledger.ts'
+import { withTaskErrors } from './role-errors.ts'
 
 /** Next runs of a job that are shown, so that people see how its schedule was understood. */
 const SHOWN_RUNS = 5
@@ -112,14 +114,25 @@ async function findJob (call: AnyCall, name: string): Promise<CronJob> {
   }))
 }
 
-async function jobOf (
-  { node }: Pick<AnyCall, 'node'>, job: CronJob, runs: readonly Task[], nextCount: number
-): Promise<ApiCronJob> {
+/** The errors of the failed runs by their tasks, as far as the caller may read them. */
+async function errorsOf (call: AnyCall, runs: readonly Task[]): Promise<ReadonlyMap<string, string>> {
+  const control = call.node.control()
+  const rows = runs.flatMap(run => {
+    const target = firstFailedTarget(control, run)
+    return target === undefined ? [] : ledgerRowOf(control, run, target)
+  })
+  return new Map((await withTaskErrors(call, rows)).map(({ task, problem }) => [task, problem]))
+}
+
+async function jobOf (call: AnyCall, job: CronJob, runs: readonly Task[], nextCount: number): Promise<ApiCronJob> {
+  const { node } = call
   const { id: name, task, addedAt, history, tickedAt, ...rest } = job
   const nameOf = (id: string): string => node.control().members.get(id as never)?.name ?? id
   // A schedule that this release cannot parse is shown without its next time.
   const next = (await node.nextRuns(job, nextCount).catch(() => [])).map(timeText)
-  const resultOf = (run: Task) => ({ task: run.id, state: run.state, problem: failureOf(node.control(), run) })
+  const errors = await errorsOf(call, runs)
+  const resultOf = (run: Task) =>
+    ({ task: run.id, state: run.state, problem: failureOf(node.control(), run, errors.get(run.id)) })
   const last = lastFinished(runs)
   return {
     ...rest, name, addedAt: timeText(addedAt), tickedAt: timeText(tickedAt),

@@ -6,6 +6,7 @@ import { timeText } from '../../../os/time.ts'
 import type { Applied } from '../../../status/local-node.ts'
 import { type HandlersOf, list } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
+import { hasWithheldError, replyOfVoter, withErrorsOf, withTaskErrors } from './role-errors.ts'
 
 export const handlers: HandlersOf<'ledger'> = {
   async 'ledger-list' (call) {
@@ -19,7 +20,10 @@ export const handlers: HandlersOf<'ledger'> = {
       .sort((one, other) => one.addedIndex - other.addedIndex)
       .flatMap(rowsOf)
       .filter(row => (state ?? row.state) === row.state)
-    return list(call, 'LedgerRowList', rows.slice(-limit))
+    const shown = await withTaskErrors(call, rows.slice(-limit))
+    const isRemote = member !== undefined && shown.some(hasWithheldError)
+    const ofVoter = isRemote ? await replyOfVoter('ledger-list', call) : null
+    return list(call, 'LedgerRowList', withErrorsOf(ofVoter?.items, shown))
   }
 }
 

@@ -81,7 +81,8 @@ async function behindObstacle (call: Seek, role: Role): Promise<Index> {
 /** @throws {HivemindError} if the holder does not answer */
 async function statusOn ({ node, params, body, stopping }: Seek, holder: NodeId): Promise<ConsumerStatus | undefined> {
   const reach = await node.roleReach()
-  const parts = reach.askNode<LocalRoleStatus | null>(holder, 'role-status', { role: params.name }, STATUS_MS, stopping)
+  const input = { role: params.name, withPrograms: true } // The caller is an admin, who may read the errors.
+  const parts = reach.askNode<LocalRoleStatus | null>(holder, 'role-status', input, STATUS_MS, stopping)
   let status: ConsumerStatus | undefined
   for await (const { part } of parts) status = part?.consumers?.find(({ name }) => name === body.consumer)
   return status

@@ -1,5 +1,5 @@
 /** The handlers for what the nodes of a role report about it: its processes, messages, facts and commands. */
-import { errorOf, type Reply, type RoleCommands, type RoleFacts, type RoleHere, type RoleNode } from '@hivemind/api'
+import { errorOf, type RoleCommands, type RoleFacts, type RoleHere, type RoleNode } from '@hivemind/api'
 import { roleMessage } from '@hivemind/api/requests'
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
@@ -10,10 +10,10 @@ import type { ConsumerStatus, LocalRoleStatus } from '../../../roles/process/loc
 import type { NodeFacts } from '../../../roles/reach/handlers.ts'
 import type { MessageQuery } from '../../../roles/reach/message-log.ts'
 import type { FromNode } from '../../../roles/reach/role-reach.ts'
-import { askerOf } from '../../auth/authorisation.ts'
 import { type AnyCall, type Call, type HandlersOf, list } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp } from '../../call/write-commands.ts'
+import { mayReadOutput, replyOfVoter } from './role-errors.ts'
 
 /** A list should not wait for a node that is slow. */
 const NODE_MS = 2_000
@@ -26,10 +26,12 @@ export const handlers: HandlersOf<'role-nodes'> = {
     const { params: { name }, query: { on, messages }, node } = call
     if (!node.control().roles.has(name)) await catchUp(call)
     const member = on === undefined ? null : (await memberNamed(call, on)).id
-    if (messages === undefined || !mayReadOutput(call.caller))
-      return list(call, 'RoleNodeList', (await statusRows(call, member)).sort(byNode))
-    const rows = await rowsFromVoter(call, member) ?? await rowsWithMessages(call, member)
-    return list(call, 'RoleNodeList', rows.sort(byNode))
+    const rowsOfVoter = async (): Promise<RoleNode[] | undefined> =>
+      member === node.view().self ? undefined : (await replyOfVoter('role-nodes', call))?.items
+    if (messages !== undefined && mayReadOutput(call.caller))
+      return list(call, 'RoleNodeList', (await rowsOfVoter() ?? await rowsWithMessages(call, member)).sort(byNode))
+    const rows = await statusRows(call, member)
+    return list(call, 'RoleNodeList', ((rows.some(hasError) ? await rowsOfVoter() : undefined) ?? rows).sort(byNode))
   },
 
   async 'role-facts' (call) {
@@ -67,8 +69,8 @@ export const handlers: HandlersOf<'role-nodes'> = {
   }
 }
 
-const mayReadOutput = ({ permission }: Pick<AnyCall['caller'], 'permission'>): boolean =>
-  permission === 'admin' || permission === 'operator'
+const hasError = ({ here }: RoleNode): boolean =>
+  here !== null && (here.problem !== '' || here.consumers?.some(({ state }) => state === 'failing') === true)
 
 /** @param member - null for all holders */
 async function statusRows (call: Call<'role-nodes'>, member: NodeId | null): Promise<RoleNode[]> {
@@ -86,16 +88,6 @@ async function statusRows (call: Call<'role-nodes'>, member: NodeId | null): Pro
     rows.push({ ...row, ...error && { problem: error.message, isUnreachable: isUnreachable(node.control(), id) } })
   }
   return rows
-}
-
-/** Nodes give their messages only to a voter, which checks the token itself. @returns null if this node must ask */
-async function rowsFromVoter (call: Call<'role-nodes'>, member: NodeId | null): Promise<RoleNode[] | null> {
-  const { node, params, query, caller: { token } } = call
-  const { self, voters } = node.view()
-  if (token === '' || member === self || voters.includes(self) || !mayReadOutput(askerOf(call))) return null
-  const delegated = { route: 'role-nodes', params, query, token, deadlineMs: Math.ceil(call.deadlineMs / 2) } as const
-  return await call.delegate(call.caller, delegated, new HivemindError(errorOf('HIVE_TIMEOUT', 'no voter answered')))
-    .then(reply => (reply as Reply<'role-nodes'>).items, () => null)
 }
 
 /** A role that has moved has left the reason on its former node, so the nodes that could hold it are asked too. */

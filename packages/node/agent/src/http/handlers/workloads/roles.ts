@@ -15,6 +15,7 @@ import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { adoptKinds, asEnabled, kindsToAdopt, withKeptFields, withoutKinds } from './kind-adoption.ts'
 import { requireCopies } from './role-code.ts'
+import { mayReadOutput, replyOfVoter, withUpdateError } from './role-errors.ts'
 import { hereOf } from './role-nodes.ts'
 
 /** Of a role that every member holds, this many holders are listed. */
@@ -32,7 +33,9 @@ export const handlers: HandlersOf<'roles'> = {
   async 'role-show' (call) {
     if (!call.node.control().roles.has(call.params.name)) await catchUp(call)
     const cutOff = needsLease(requireRole(call, call.params.name)) ? await cutOffFromLeader(call) : []
-    return one(call, 'Role', roleOf(call, requireRole(call, call.params.name), cutOff))
+    const role = await withUpdateError(call, requireRole(call, call.params.name))
+    const ofVoter = role.update?.failed == null ? null : await replyOfVoter('role-show', call)
+    return one(call, 'Role', { ...roleOf(call, role, cutOff), ...ofVoter && { update: ofVoter.item.update } })
   },
 
   /** Also enables the companion of a shipped role, which is a second role that it needs, unless that is enabled. */
@@ -202,7 +205,7 @@ function updateOf (
   }
 }
 
-function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role, cutOff: readonly NodeId[]): ApiRole {
+function roleOf ({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, role: Role, cutOff: readonly NodeId[]): ApiRole {
   const control = node.control()
   const {
     id: name, members, update, previous, changedAt, grantedIndex: _granted, watches: _watches, publishes: _publishes,
@@ -214,7 +217,7 @@ function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role, cutOff: readonly N
     ? grantsOf(control, name).map(({ member }) => member)
     : [...control.members.keys()].filter(id => runsOn(control, role, id)).slice(0, HOLDERS_SHOWN)
   const working = new Set(workingHolders(control, role, cutOff))
-  const here = node.roleStatus(name)
+  const here = node.roleStatus(name, mayReadOutput(caller))
   return {
     ...rest,
     name,

@@ -12,6 +12,7 @@ import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, draft, proposeOne, proposeRepeatable, waitForApplied } from '../../call/write-commands.ts'
 import { ledgerRowOf, placeOf, targetStateOf } from './ledger.ts'
+import { hasWithheldError, replyOfVoter, withErrorsOf, withTaskErrors } from './role-errors.ts'
 
 /** A call that waits for progress is answered this long before its deadline. */
 const ANSWER_EARLY_MS = 1_000
@@ -37,9 +38,10 @@ export const handlers: HandlersOf<'tasks'> = {
     if (open !== undefined) await waitForProgress(call, id, open)
     const control = call.node.control()
     const task = requireTask(control, id)
-    return one(call, 'Task', {
-      ...taskOf(control, task), ledger: task.targets.map(target => ledgerRowOf(control, task, target))
-    })
+    const shown = taskOf(control, task)
+    const ledger = await withTaskErrors(call, task.targets.map(target => ledgerRowOf(control, task, target)))
+    const ofVoter = ledger.some(hasWithheldError) ? await replyOfVoter('task-show', { ...call, query: {} }) : null
+    return one(call, 'Task', { ...shown, ledger: withErrorsOf(ofVoter?.item.ledger, ledger) })
   },
 
   async 'task-add' (call) {
