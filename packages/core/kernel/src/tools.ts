@@ -11,6 +11,7 @@ import type {
 } from './message.ts'
 
 export interface Tools {
+  /** @throws {HivemindError} if it exceeds a limit of an entry */
   readonly encodeEnvelope: (envelope: Envelope) => Uint8Array
   /** @returns null when the bytes are not an envelope */
   readonly decodeEnvelope: (bytes: Uint8Array) => Envelope | null

@@ -10,7 +10,10 @@ import { malformed, tooLarge } from './errors.ts'
 import { checkMsgpack } from './msgpack.ts'
 
 const options = { useRecords: false, moreTypes: false } as const
-const packr = new Packr(options)
+/**
+ * Users' data may have the keys `constructor` and `toJSON`, which must not make it look like an instance of a class.
+ */
+const packr = new Packr({ ...options, useToJSON: false })
 const unpackr = new Unpackr(options)
 
 /** A state needs six levels: a map of lists of sessions with lists of answers. The others are for later releases. */

@@ -46,6 +46,13 @@ test('a session with many answers is encoded in small slices', t => {
   t.end()
 })
 
+test('a definition with the keys constructor and toJSON is data like any other', t => {
+  const resources = [{ definition: { constructor: 'a', toJSON: 'b' } }]
+  const state = { ...exportState(start()), resources } as unknown as ControlSnapshot
+  t.equal(JSON.stringify(decodeState(encodeState(state))), JSON.stringify(state))
+  t.end()
+})
+
 test('any JSON object can be decoded', t => {
   const record = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 6 })).map(value => JSON.stringify(value))
   fc.assert(fc.property(record.filter(text => !text.includes('__proto__')), text => {

@@ -6,7 +6,8 @@
 interface Flaw { readonly path: string, readonly problem: string }
 
 /**
- * Find a value that would be stored as another one, or that is nested deeper than the limit.
+ * Find a value that would be stored as another one, or that is nested deeper than the limit. The key `__proto__`
+ * is found too, because the agent would refuse the whole request, with the events of other callers in its batch.
  *
  * @param name - of the whole value, for the path
  * @returns a sentence with the path of the value, or null
@@ -26,6 +27,7 @@ function findFlaw (value: unknown, levelsLeft: number): Flaw | null {
     return { path: '', problem: 'is a Map or Set, which JSON cannot represent; send an object or an array' }
   if (typeof (value as { toJSON?: unknown }).toJSON === 'function') return null // It writes itself, such as a Date.
   for (const key of Object.keys(value)) {
+    if (key === '__proto__') return { path: '', problem: 'has the key __proto__, which the API refuses' }
     const flaw = findFlaw((value as Readonly<Record<string, unknown>>)[key], levelsLeft - 1)
     if (flaw !== null) return { ...flaw, path: `${Array.isArray(value) ? `[${key}]` : `.${key}`}${flaw.path}` }
   }

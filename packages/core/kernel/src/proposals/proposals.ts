@@ -4,8 +4,10 @@
  * Pure. Each command gets one entry only (thesis 6.3, sessions): the applied sessions and the commands in flight
  * (in-flight-commands.ts) together cover the whole log.
  */
-import { drawHex, type ErrorDetails, LIMITS } from '@hivemind/base'
-import { type Draft, errorFromCode, type Outcome, precheck, previousAnswer, withUsualSpelling } from '@hivemind/control'
+import { drawHex, type ErrorDetails, HivemindError, LIMITS } from '@hivemind/base'
+import {
+  type Draft, type Envelope, errorFromCode, type Outcome, precheck, previousAnswer, withUsualSpelling
+} from '@hivemind/control'
 import { type Configuration, type Entry, type Proposal, status as raftStatus } from '@hivemind/raft'
 import { isEstablishedLeader, stepRaft } from '../consensus/consensus.ts'
 import { commandKey, waitersOf } from '../consensus/in-flight-commands.ts'
@@ -50,23 +52,35 @@ export function propose (kernel: Kernel, work: LeaderRequest, drafts: readonly D
   for (const [at, draft] of drafts.entries()) {
     const known = work.chained === true && at > 0 ? null : resultWithoutEntry(kernel, work, draft)
     if (known !== null) { pending.results[at] = known; continue }
-    pending.missing++
     const key = commandKey(draft)
     const shared = waitersByKey.get(key) ?? waitersOf(kernel, key)
     const waiter: EntryWaiter = { pending, at, txid: draft.txid, isFirst: shared === undefined }
-    if (shared !== undefined) { shared.push(waiter); continue }
-    const waiters = [waiter]
-    if (key !== '') waitersByKey.set(key, waiters)
+    if (shared !== undefined) { pending.missing++; shared.push(waiter); continue }
     const complete = work.requester.type === 'own' ? draft : withReturnedUse(kernel, draft)
     const envelope = { ...withUsualSpelling(kernel.control, complete), at: kernel.now }
+    const payload = encodeOrRefuse(kernel, envelope)
+    if ('code' in payload) { pending.results[at] = { type: 'refused', error: payload }; continue }
+    pending.missing++
+    const waiters = [waiter]
+    if (key !== '') waitersByKey.set(key, waiters)
     entries.push({ key, waiters, envelope: isAppliedAsProposed(envelope) ? envelope : null })
-    proposals.push({ kind: 'command', payload: kernel.tools.encodeEnvelope(envelope) })
+    proposals.push({ kind: 'command', payload })
   }
   if (pending.missing === 0) return completeProposal(kernel, pending, effects)
   if (proposals.length === 0) return
   const id = kernel.nextRaftId++
   kernel.pendingProposals.set(id, entries)
   stepRaft(kernel, { type: 'propose', id, proposals }, effects)
+}
+
+/** Only the encoder knows whether an entry is too large or too deeply nested, and a member may propose anything. */
+function encodeOrRefuse ({ tools }: Kernel, envelope: Envelope): Uint8Array | ErrorDetails {
+  try {
+    return tools.encodeEnvelope(envelope)
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    return errorFromCode('HIVE_FACT_MALFORMED', `${envelope.type} does not fit into an entry: ${error.message}`)
+  }
 }
 
 /**

@@ -249,7 +249,8 @@ export const fromRole = z.discriminatedUnion('type', [
     missingPackages: packages.optional()
   }),
   z.object({
-    type: z.literal('acted'), id: index, outcome: z.enum(['done', 'failed', 'interrupted']), result: z.json(),
+    type: z.literal('acted'), id: index, outcome: z.enum(['done', 'failed', 'interrupted']),
+    result: z.unknown().nonoptional(), // `z.json()` would silently drop a key `__proto__`.
     problem: text
   })
 ])

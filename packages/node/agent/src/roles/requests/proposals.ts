@@ -4,9 +4,11 @@
  * The answer to a write is held back until the role's process was sent the state that contains it.
  */
 import { randomBytes } from 'node:crypto'
-import type { ErrorDetails } from '@hivemind/base'
+import { type ErrorDetails, HivemindError, wallMs } from '@hivemind/base'
 import { checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/control'
+import type { Answer } from '@hivemind/kernel'
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
+import { encodeEnvelope } from '@hivemind/wire'
 import { actorFor } from '../../audit/actors.ts'
 import { explainError } from '../code/manifest-changes.ts'
 import type { NodeServices } from '../process/node-services.ts'
@@ -42,8 +44,7 @@ export class Proposals {
     if (this.#pending >= PROPOSALS_MAX)
       return refuse('HIVE_BUSY', `the role has ${PROPOSALS_MAX} unanswered writes already`)
     this.#pending++
-    const draft = draftOf(this.#node.self, role, proposal)
-    const answer = await this.#node.request({ type: 'propose', drafts: [draft] }, PROPOSAL_MS)
+    const answer = await this.#write([draftOf(this.#node.self, role, proposal)])
     const [result] = answer.type === 'proposed' ? answer.results : []
     const problem = result?.type === 'applied' ? await this.#untilSent(result.index) : null
     this.#pending--
@@ -73,7 +74,7 @@ export class Proposals {
     this.#pendingBatches++
     const drafts = data.facts.map(({ cause = data.cause, reason, ...fact }) =>
       draftOf(this.#node.self, role, { ...request, fact, cause, reason: request.reason || reason }))
-    const answer = await this.#node.request({ type: 'propose', drafts }, PROPOSAL_MS)
+    const answer = await this.#write(drafts)
     const results = answer.type === 'proposed' ? answer.results : []
     const last = Math.max(0, ...results.map(result => result.type === 'applied' ? result.index : 0))
     const problem = await this.#untilSent(last)
@@ -84,6 +85,19 @@ export class Proposals {
       ? { index: result.index, term: result.term, epoch: result.epoch, txid: result.txid }
       : { code: result.error.code, message: result.error.message.slice(0, 1_000), changed: result.error.changed })
     send({ type: 'reply', id, value, refusal: null })
+  }
+
+  /** A draft that fits into no entry is refused here, because no frame could carry it to the leader. */
+  async #write (drafts: readonly Draft[]): Promise<Answer> {
+    const errors = drafts.map(sizeError)
+    const fitting = drafts.filter((_, at) => errors[at] === null)
+    const answer: Answer = fitting.length === 0
+      ? { type: 'proposed', results: [] }
+      : await this.#node.request({ type: 'propose', drafts: fitting }, PROPOSAL_MS)
+    if (answer.type !== 'proposed') return answer
+    const results = [...answer.results]
+    for (const [at, error] of errors.entries()) if (error !== null) results.splice(at, 0, { type: 'refused', error })
+    return { type: 'proposed', results }
   }
 
   /** Answer when the process was sent everything that is committed now. */
@@ -137,6 +151,16 @@ function draftOf (
   }
 }
 
+function sizeError (draft: Draft): ErrorDetails | null {
+  try {
+    encodeEnvelope({ ...draft, at: wallMs(0) })
+    return null
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    return errorFromCode('HIVE_FACT_MALFORMED', `the write does not fit into an entry of the log: ${error.message}`)
+  }
+}
+
 /** Answers CHECK_REQUEST: checks each write of a dry run against the present state, as the leader would. */
 export const checkWrites = (
   { self, control, now }: NodeServices
@@ -144,7 +168,7 @@ export const checkWrites = (
   const { facts, cause } = batchInput.parse(input)
   return facts.map(({ type, body }) => {
     const draft = draftOf(self, role.id, { fence, fact: { type, body }, cause })
-    const error = precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now())
+    const error = sizeError(draft) ?? precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now())
     if (error === null) return { index: control().appliedIndex, term: 0, epoch: 0 }
     const { code, message } = explainError(control(), draft, error)
     return { code, message: message.slice(0, 1_000) }
