@@ -88,6 +88,11 @@ time.`
 const EVENTS = `Server-sent events (\`text/event-stream\`) carry JSON in \`data\`. Even an idle stream sends data every
 ${API_TIMES.heartbeatMs / 1_000} seconds.
 
+An agent keeps at most 32 MiB for clients that have stopped reading a stream of \`/v1/log/follow\` or a large answer.
+Beyond that, it closes the connection that has stalled longest. Reconnect with \`Last-Event-ID\`, as \`EventSource\`
+and \`@hivemind/api\` do, and no entry is lost. A page of \`GET /v1/log\` or of a search ends after about 8 MiB, and
+says where to continue.
+
 \`GET /v1/tunnel\` is the WebSocket of a [tunnel](../../packages/sdk/system/src/tunnel/README.md).
 It has the permission of the ask that it
 carries, and is closed to web pages.
@@ -161,7 +166,10 @@ same request again to any node. It returns the first results, and appends nothin
 
 Each event has its own result, \`appended\` or \`refused\`, so check them also when the status is 200. A number that was
 used for another type or payload gets \`HIVE_SESSION_REUSED\`, if the node still has that entry. One that is too old for
-the session to remember gets \`HIVE_SESSION_FORGOTTEN\`.`
+the session to remember gets \`HIVE_SESSION_FORGOTTEN\`.
+
+A request has at most ${API_LIMITS.batchEventsMax} events. While [the voters' disks are nearly
+full](../how-to/disk-space.md#the-voters-are-nearly-full), it fails as a whole with the status 507.`
 
 const ROUTES = `## Routes
 

@@ -131,10 +131,15 @@ function clientsAt (root: string, entry: string): { readonly imports: string, re
   return { imports: folders.map(importOf).join(''), names: folders.map(camelCase).join(', ') }
 }
 
-/** The protected kinds of all roles. `secrets` is left out, because it holds only for the role that declares it. */
+/**
+ * The protected kinds of all roles, and the names by which a source can refer to their code. `secrets` is left out,
+ * because it holds only for the role that declares it.
+ */
 function protectionsFile (roles: readonly ShippedRole[]): string {
   const lines = (['reserved', 'privileged', 'admin', 'data', 'managed'] as const).map(level =>
     `  ${level}: ${JSON.stringify(roles.flatMap(({ protects }) => protects[level] ?? []).sort())}`)
+  const packages = roles.flatMap(({ name, module }) => [name, module])
   return `${MADE_BY}import type { Protections } from '../entries/protections.ts'\n\n` +
-    `export const SHIPPED_PROTECTIONS: Protections = {\n${lines.join(',\n')}\n}\n`
+    `export const SHIPPED_PROTECTIONS: Protections = {\n${lines.join(',\n')}\n}\n\n` +
+    `export const SHIPPED_PACKAGES: readonly string[] = ${JSON.stringify(packages)}\n`
 }

@@ -8,7 +8,7 @@ import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
 import { processIds, run } from '@hivemind/system'
 import type { Agent } from '../../../test/support/fleet.ts'
-import type { Heap, Heaps } from './heaps.ts'
+import type { Heap, Heaps } from '../../../test/support/heaps.ts'
 
 /** For each quantity, the rise from one period to the next that counts as noise. */
 export const TOLERANCES = {

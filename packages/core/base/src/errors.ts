@@ -16,6 +16,11 @@ export const errors = defineErrors({
     hint: 'Try again in a moment, with fewer concurrent calls. If it lasts, look for a slow disk or a missing voter.',
     exit: EXIT.failure, status: 429, changed: 'no', retry: 'yes'
   },
+  HIVE_LOW_SPACE: {
+    about: 'No majority of the voters has enough disk space. Events are refused, and so are resources and keys from nodes that do not vote.',
+    hint: 'Free some space on the disks of these voters, and try again a few seconds later.',
+    exit: EXIT.failure, status: 507, changed: 'no', retry: 'no'
+  },
   HIVE_SELECTOR: {
     about: 'The selector is invalid.',
     hint: 'Use key=value, key!=value, key or !key, separated by commas.',

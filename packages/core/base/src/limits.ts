@@ -38,12 +38,20 @@ export const LIMITS = {
   /** Uncommitted proposals of a leader; more are refused with HIVE_BUSY. */
   proposalsPendingMax: 20_000,
   proposalBytesPendingMax: 64 * 1024 * 1024,
+  /**
+   * Further events wait while so much is on its way from one agent, or is uncommitted at the leader. A busy voter
+   * applies it well within an election timeout, and it is enough for a round trip of some milliseconds.
+   */
+  eventWindowEntries: 384,
+  eventWindowBytes: 2 * 1024 * 1024,
   /** Waiting requests of local clients at one agent. */
   requestsPendingMax: 20_000,
   /** Entries kept in memory after a snapshot, so that a follower that is slightly behind needs no snapshot. */
   logTrailingEntries: 2_000,
-  /** Applied entries between two snapshots; more for a large state. */
+  logTrailingBytes: 16 * 1024 * 1024,
+  /** Applied entries between two snapshots, and their size; more for a large state. They stay in memory until then. */
   snapshotEveryEntries: 10_000,
+  snapshotEveryBytes: 32 * 1024 * 1024,
   /** Ticks between two snapshots at least, unless four times as many entries have come. */
   snapshotPauseTicks: 150,
   /** Client sessions, and answers in each: how far back exactly-once semantics reach. */

@@ -57,7 +57,7 @@ export {
   workingHolders, writtenEntry
 } from './roles/roles.ts'
 export { isCheckpoint } from './roles/shape.ts'
-export { archivesOf, copySource, neededArchives } from './roles/source.ts'
+export { archivesOf, copySource, isShippedRole, neededArchives } from './roles/source.ts'
 export { presentSecretKey, rotationClaim, unseenKeyClaim } from './secrets/secrets.ts'
 export { previousAnswer } from './sessions.ts'
 export {
@@ -83,6 +83,7 @@ export { beginsOnce, chooseTargets, isRepeatable, tickFollowsRole } from './task
 export {
   blocksQueue, isNext, openTargets, type RunnableTask, rowKey, type TaskAssignments, type TaskTables, taskAssignments
 } from './tasks/queue-order.ts'
+export { result as taskResult } from './tasks/shape.ts'
 export { canRetryTask, isLeftBehind, isLostTask, selectHolders } from './tasks/tasks.ts'
 export { readEntry, validate } from './validation.ts'
 export {

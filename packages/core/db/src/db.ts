@@ -97,9 +97,9 @@ export class Db {
     await this.#inOrder('cannot write the event index', () => this.#events.add(keyed, through))
   }
 
-  /** @returns log indexes of events of a type from `from` on, in order, at most `limit` */
-  async eventsByType (type: string, from: Index, limit: number): Promise<Index[]> {
-    return await wrapErrors('cannot read the event index', () => this.#events.find(type, from, limit))
+  /** @returns log indexes of events of a type through `through`, the latest first, at most `limit` */
+  async latestEvents (type: string, through: Index, limit: number): Promise<Index[]> {
+    return await wrapErrors('cannot read the event index', () => this.#events.latest(type, through, limit))
   }
 
   /** @returns the last log index whose events are indexed; the caller must add later ones again after a start */

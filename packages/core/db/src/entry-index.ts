@@ -117,31 +117,18 @@ export class EntryIndex {
     this.#through = batch.through
   }
 
-  /** Indexes of the entries with a key from `from` on, in order. */
-  async find (key: string, from: Index, limit: number): Promise<Index[]> {
-    const prefix = this.#prefix(key)
-    const range = { gte: prefix + sortableHex(from), lt: `${prefix}~` }
-    return await this.#collect(range, limit, indexes => indexes.filter(at => at >= from))
-  }
-
-  /** Indexes of the entries with a key through `through`, the latest first. */
+  /** Indexes of the entries with a key through `through`, the latest first. Corrupt records are skipped. */
   async latest (key: string, through: Index, limit: number): Promise<Index[]> {
     const prefix = this.#prefix(key)
     const bound = prefix + sortableHex(through)
     // The first record that ends at or after it may begin before it.
     const [last = bound] = await this.#store.keys({ gte: bound, lt: `${prefix}~`, limit: 1 }).all()
-    const range = { gte: prefix, lte: last, reverse: true }
-    return await this.#collect(range, limit, indexes => indexes.filter(at => at <= through).reverse())
-  }
-
-  /** Corrupt records are skipped. */
-  async #collect (range: object, limit: number, pick: (indexes: Index[]) => Index[]): Promise<Index[]> {
     const found: Index[] = []
     if (limit <= 0) return found
-    for await (const [key, bytes] of this.#store.iterator(range)) {
+    for await (const [key, bytes] of this.#store.iterator({ gte: prefix, lte: last, reverse: true })) {
       const value = verifyValue(key, bytes)
       if (value === null) this.#note(`the ${this.#layout.name} is damaged at ${key}`)
-      else found.push(...pick(decodeIndexes(value)))
+      else found.push(...decodeIndexes(value).filter(at => at <= through).reverse())
       if (found.length >= limit) break
     }
     return found.slice(0, limit)

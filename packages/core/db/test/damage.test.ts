@@ -37,7 +37,7 @@ async function check (db: Db): Promise<string[]> {
   const fact = await db.getFact('peers').catch(() => null)
   if (fact === null) missing.push('fact')
   else if (JSON.stringify(fact) !== '["one","two"]') throw new Error('wrong fact')
-  const events = await db.eventsByType('tick', index(0), 100).catch(() => [])
+  const events = (await db.latestEvents('tick', index(1_000), 100).catch(() => [])).reverse()
   if (events.length < 20) missing.push('events')
   const wrong = events.some((at, place) => at < 1 || at > 20 || at <= (events[place - 1] ?? 0))
   if (wrong) throw new Error(`wrong events ${events.join()}`)

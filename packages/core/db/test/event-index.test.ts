@@ -5,19 +5,21 @@ import { Level } from 'level'
 import { test } from 'tap'
 import { openDb } from '../src/index.ts'
 
+const END = index(Number.MAX_SAFE_INTEGER)
+
 const rows = (type: string, ...at: number[]): Array<{ type: string, index: ReturnType<typeof index> }> =>
   at.map(one => ({ type, index: index(one) }))
 
-test('events are found by type, from an index on, in order and up to a limit', async t => {
+test('events are found by type, through an index, the latest first and up to a limit', async t => {
   const db = await openDb({ directory: `${t.testdir()}/db` })
   const first = [...rows('deploy', 1), ...rows('deploy:x', 2), ...rows('deplo', 3), ...rows('deploy', 300)]
   await db.indexEvents(first, index(400))
   await db.indexEvents(rows('deploy', 70_000), index(70_001))
-  t.same(await db.eventsByType('deploy', index(0), 10), [1, 300, 70_000])
-  t.same(await db.eventsByType('deploy', index(2), 1), [300])
-  t.same(await db.eventsByType('deploy', index(70_001), 10), [])
-  t.same(await db.eventsByType('nothing', index(0), 10), [])
-  t.same(await db.eventsByType('deploy', index(0), 0), [])
+  t.same(await db.latestEvents('deploy', END, 10), [70_000, 300, 1])
+  t.same(await db.latestEvents('deploy', index(69_999), 1), [300])
+  t.same(await db.latestEvents('deploy', index(0), 10), [])
+  t.same(await db.latestEvents('nothing', END, 10), [])
+  t.same(await db.latestEvents('deploy', END, 0), [])
   t.equal(db.indexedThrough(), 70_001)
   await db.close()
 })
@@ -36,7 +38,7 @@ test('the index is complete after a restart, and ignores rows that are added aga
   t.equal(db.indexedThrough(), 9)
   await db.indexEvents(rows('tick', 2, 3), index(3))
   t.equal(db.indexedThrough(), 9)
-  t.same(await db.eventsByType('tick', index(0), 10), [1, 2, 3, 4])
+  t.same(await db.latestEvents('tick', END, 10), [4, 3, 2, 1])
   t.same(db.notes(), [])
   await db.close()
 })
@@ -46,7 +48,7 @@ test('the index finds the same events as a list, for any types and batches', asy
   const known: Array<{ type: string, index: ReturnType<typeof index> }> = []
   const type = fc.oneof(fc.constantFrom('a', 'ab', 'a:b', '', 'ü'), fc.string())
   let end = 0
-  await fc.assert(fc.asyncProperty(fc.array(fc.record({ type, gap: fc.nat(3) })), fc.nat(500), async (batch, from) => {
+  await fc.assert(fc.asyncProperty(fc.array(fc.record({ type, gap: fc.nat(3) })), fc.nat(500), async (batch, last) => {
     const added = batch.map(({ type, gap }) => {
       end += 1 + gap
       return { type, index: index(end) }
@@ -55,9 +57,9 @@ test('the index finds the same events as a list, for any types and batches', asy
     await db.indexEvents([...known.slice(-2), ...added], index(end))
     known.push(...added)
     for (const { type } of added) {
-      const expected = known.filter(row => row.type === type && row.index >= from).map(row => row.index)
-      t.same(await db.eventsByType(type, index(from), 1_000), expected)
-      t.same(await db.eventsByType(type, index(from), 3), expected.slice(0, 3))
+      const expected = known.filter(row => row.type === type && row.index <= last).map(row => row.index).reverse()
+      t.same(await db.latestEvents(type, index(last), 1_000), expected)
+      t.same(await db.latestEvents(type, index(last), 3), expected.slice(0, 3))
     }
   }), { numRuns: 30 })
   await db.close()
@@ -73,7 +75,7 @@ test('an index with a lost batch is deleted, so that it is rebuilt', async t => 
   await level.close()
   db = await openDb({ directory })
   t.equal(db.indexedThrough(), 0)
-  t.same(await db.eventsByType('tick', index(0), 10), [])
+  t.same(await db.latestEvents('tick', END, 10), [])
   t.match(db.notes()[0], /gap/)
   await db.close()
 })

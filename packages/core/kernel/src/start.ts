@@ -27,6 +27,7 @@ import { enterQuarantine, type QuarantineReason } from './membership/quarantine.
 import { startPositionOf } from './membership/restored-disk.ts'
 import type { KnownPeers } from './message.ts'
 import { agentSession } from './proposals/agent-sessions.ts'
+import { emptyEventQueue } from './proposals/event-queue.ts'
 import { CATCH_UP_TICKS } from './proposals/never-ready.ts'
 import { applyEntries } from './replication/applied-entries.ts'
 import { carryOut } from './replication/raft-decisions.ts'
@@ -199,12 +200,14 @@ const emptyRequests = () => ({
   awaitedEntries: new Map(),
   inFlight: new Map(),
   heldRequests: [],
+  eventQueue: emptyEventQueue(),
   pendingReads: new Map(),
   readsSeen: new Map(),
   pendingProposals: new Map(),
   nextRaftId: 1,
   transfers: [],
   snapshotting: false,
+  bytesSinceSnapshot: 0,
   lastAppliedAt: ticks(0), snapshotPauseUntil: ticks(0),
   sequence: 0,
   stopping: null,

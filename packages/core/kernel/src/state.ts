@@ -5,7 +5,7 @@
  * Pure data, except `tools`, which are pure functions. Only `step.ts` and the files that it calls change it.
  */
 import type { Epoch, ErrorDetails, Index, NodeId, Prng, Term, Ticks, WallMs } from '@hivemind/base'
-import type { Control, Envelope, Grant, MissingCapability } from '@hivemind/control'
+import type { Control, Draft, Envelope, Grant, MissingCapability } from '@hivemind/control'
 import type { Feed } from '@hivemind/feed'
 import type { Raft } from '@hivemind/raft'
 import type { FailureReports, Swim } from '@hivemind/swim'
@@ -29,6 +29,14 @@ export interface LeaderRequest {
   readonly deadlineAt: Ticks
   /** Each draft depends on the one before it, so only the first can be checked before it is applied. */
   readonly chained?: true
+}
+
+/** Leader: requests with events that wait for their turn (proposals/event-queue.ts), and the sum of their sizes. */
+export interface EventQueue {
+  readonly requests:
+    Map<string, { readonly work: LeaderRequest, readonly drafts: readonly Draft[], readonly bytes: number }>
+  events: number
+  bytes: number
 }
 
 /** A join request whose answer waits until the pending decision is applied. */
@@ -206,6 +214,7 @@ export interface Kernel {
   readonly inFlight: Map<string, Index>
   /** Leader: requests that can only be checked after the term's first entry is applied. */
   heldRequests: LeaderRequest[]
+  eventQueue: EventQueue
   /** Leader: ReadIndex rounds, and proposals that Raft has not accepted yet, by Raft's number for them. */
   readonly pendingReads: Map<number, LeaderRequest & { readonly lastReadTicks: number | null }>
   /** Leader: when each member's last read arrived. */
@@ -254,6 +263,8 @@ export interface Kernel {
   lastSilence: { readonly from: NodeId, readonly at: Ticks, readonly timeoutTicks: Ticks } | null
   snapshotIndex: Index
   snapshotting: boolean
+  /** The size of the entries that were applied since the last snapshot began. */
+  bytesSinceSnapshot: number
   lastAppliedAt: Ticks
   snapshotPauseUntil: Ticks
   nextJoinId: number

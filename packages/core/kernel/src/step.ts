@@ -39,7 +39,7 @@ import { checkLineage, lineageTick } from './replication/recovery-generation.ts'
 import { switchToRaft, updateMode } from './replication/replication-mode.ts'
 import { snapshotTick } from './replication/snapshot-trigger.ts'
 import { handleJoinMessage } from './requests/join-handling.ts'
-import { serveHeldRequests } from './requests/leader-requests.ts'
+import { serveHeldRequests, serveQueuedEvents } from './requests/leader-requests.ts'
 import {
   handlePeerAnswer, handlePeerRequest, markUnsent, retryPending, submitRequest
 } from './requests/request-forwarding.ts'
@@ -60,7 +60,7 @@ export function step (kernel: Kernel, input: Input): readonly Effect[] {
   return done
 }
 
-const LAST_PARTS: readonly Part[] = [updateMode, serveHeldRequests]
+const LAST_PARTS: readonly Part[] = [updateMode, serveHeldRequests, serveQueuedEvents]
 
 /** Run parts one after another. What Raft decides in one is carried out before the next begins. */
 function run (kernel: Kernel, parts: readonly Part[], done: Effect[]): void {

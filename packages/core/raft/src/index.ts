@@ -14,7 +14,8 @@ export {
   leaderOf,
   status,
   tailAfter,
-  termAt
+  termAt,
+  uncommitted
 } from './diagnostics/status.ts'
 export type { TraceEntries, TraceEvent, TraceMessage, TraceRow, TraceState } from './diagnostics/tracing.ts'
 export { initialRow, traceRows, traceStateOf } from './diagnostics/tracing.ts'

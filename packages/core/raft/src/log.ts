@@ -93,6 +93,16 @@ export function batchAfter (log: Log, after: Index, countMax: number, bytesMax: 
   return log.entries.slice(from, end)
 }
 
+/** How many entries in memory, counted backwards from `last`, stay within both limits. */
+export function countWithin (log: Log, last: Index, countMax: number, bytesMax: number): number {
+  let count = 0
+  for (let bytes = 0; count < countMax; count++) {
+    bytes += entryAt(log, index(last - count))?.payload.length ?? Number.POSITIVE_INFINITY
+    if (bytes > bytesMax) break
+  }
+  return count
+}
+
 /**
  * The last index at or below `at` whose term is at most `limit`: the last entry that two logs may have in common. Terms
  * never fall along a log, so this is a binary search.

@@ -123,7 +123,7 @@ export class Agent {
       roleStatus: role => this.#roles.status(role), boundAddresses: () => this.#addresses.bound,
       restoreSockets: () => Promise.all([this.#http?.restoreSocket(), this.#lite.restore()]),
       history: () => this.#node, wal, notices: () => switches.notices(kernel.name),
-      lastWords: () => this.#lastWords.current(),
+      lastWords: () => this.#lastWords.current(), snapshotFails: () => this.#runtime.snapshotFails,
       refusedCopies: () => this.#runtime.copyGuard.refused, rollback: () => this.#diskStamp.rollback(),
       exposition: async () =>
         await (await import('./status/metrics.ts')).exposition({ node: this.#node, tickMs: settings.tickMs })

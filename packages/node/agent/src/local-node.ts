@@ -1,13 +1,11 @@
 /** Implements `LocalNode` (status/local-node.ts), through which the API uses the parts of a running agent. */
 
-import { type Epoch, HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
+import { HivemindError, type NodeId } from '@hivemind/base'
 import { type ControlSnapshot, precheck } from '@hivemind/control'
 import { type FactsView, type Feed, factsOf, isReplica } from '@hivemind/feed'
 import {
-  brokenLinks, clusterStatus, type Kernel, type NodeView, shutOutReporter, workingLeader
+  brokenLinks, clusterStatus, type Kernel, shutOutReporter, workingLeader
 } from '@hivemind/kernel'
-import type { StoredEntry } from '@hivemind/wal'
-import { decodeEnvelope } from '@hivemind/wire'
 import type { AddressMonitor } from './addresses/address-monitor.ts'
 import type { NatDiscovery } from './addresses/nat-discovery.ts'
 import { chainAt, createBackup } from './backup/backup-stream.ts'
@@ -17,6 +15,7 @@ import { connectDebug } from './debug/debug-calls.ts'
 import type { DebugSwitches } from './debug/debug-switches.ts'
 import { errorOf } from './errors.ts'
 import type { OutcomeStore } from './history/outcome-store.ts'
+import { RowReader } from './history/row-reader.ts'
 import { connectRollCall } from './membership/roll-call.ts'
 import type { Monitor } from './monitoring/monitor.ts'
 import { CODE_DIRECTORY } from './processes/account.ts'
@@ -26,12 +25,11 @@ import type { RoleLoader } from './roles/loader.ts'
 import type { Runtime } from './runtime/runtime.ts'
 import type { SecretService } from './secrets/service.ts'
 import type { Settings } from './settings.ts'
-import type { AgentStatus, LocalNode, LogRow } from './status/local-node.ts'
+import type { AgentStatus, LocalNode } from './status/local-node.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
 import type { Storage } from './storage/startup-recovery.ts'
 import { VERSION } from './version.ts'
 
-const READ_BYTES = 8 * 1024 * 1024
 /** Shortest time between two notifications of changes. */
 const CHANGE_INTERVAL_MS = 100
 /** A replica answers with host facts within one round trip. Waiting longer helps only if it has them. */
@@ -60,8 +58,9 @@ export interface LocalNodeParts {
 }
 
 export function createLocalNode (parts: LocalNodeParts): LocalNode {
-  const { kernel, runtime, storage: { wal, db } } = parts
+  const { kernel, runtime, storage: { wal } } = parts
   const startedAt = Date.now()
+  const reader = new RowReader(wal, () => runtime.appliedIndex.value, () => runtime.control().epochs)
   const node: LocalNode = {
     now: () => runtime.wallClock.now(), view: () => runtime.view(),
     clusterStatus: () => ({
@@ -86,11 +85,10 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
     broadcasts: parts.roles.broadcasts, agentStatus: () => agentStatus(parts, startedAt, runtime.clock.delayMs),
     hostFacts: (id, deadlineMs) => hostFacts(parts, id, Math.min(deadlineMs, HOST_FACTS_TIMEOUT_MS)),
     request: (request, deadlineMs) => runtime.request(request, deadlineMs),
-    readLog: (from, limit, where) => readLog(parts, from, limit, where), firstIndex: () => wal.first(),
+    readLog: (from, limit, options) => reader.read(from, limit, options), firstIndex: () => wal.first(),
     ...exportAndBackup(parts),
     readableIndex: () => runtime.appliedIndex.value, searchLog: search => runtime.indexes.search.find(search),
-    findEvents: (type, from, limit) => db.eventsByType(type, from, limit), objects: runtime.indexes.objects,
-    events: runtime.events,
+    objects: runtime.indexes.objects, events: runtime.events,
     waitForApplied: (index, deadlineMs) => runtime.waitForApplied(index, deadlineMs),
     onApplied: listener => runtime.appliedIndex.subscribe(listener),
     onChanged: listener => onChangedThrottled(runtime, listener),
@@ -177,35 +175,6 @@ function agentStatus (
         ...(addressError === undefined || nat.table.has(id) ? {} : { addressError })
       }))
   }
-}
-
-async function readLog (
-  { runtime, storage: { wal } }: LocalNodeParts, from: Index, limit: number, where: 'anywhere' | 'disk' = 'anywhere'
-): Promise<readonly LogRow[]> {
-  const through = toIndex(Math.min(runtime.appliedIndex.value, from + limit - 1))
-  if (from > through) return []
-  const recent = where === 'disk' ? null : wal.readCached(from, through)
-  const { epochs } = runtime.control()
-  return (recent ?? await wal.read(from, through, READ_BYTES)).map(entry => rowOf(entry, epochs))
-}
-
-/** Rows of recent entries, which several clients read; applied entries never change. */
-const rows = new WeakMap<StoredEntry, LogRow>()
-
-function rowOf (entry: StoredEntry, epochs: NodeView['epochs']): LogRow {
-  const known = rows.get(entry)
-  if (known !== undefined) return known
-  const { index, term, kind, payload, chain } = entry
-  const row: LogRow = {
-    index, term, kind, epoch: epochAt(epochs, index), hash: Buffer.from(chain).toString('hex'),
-    envelope: kind === 'noop' ? null : decodeEnvelope(payload)
-  }
-  rows.set(entry, row)
-  return row
-}
-
-function epochAt (epochs: NodeView['epochs'], index: Index): Epoch {
-  return epochs.findLast(change => change.index <= index)?.epoch ?? (0 as Epoch)
 }
 
 function onChangedThrottled (runtime: Runtime, listener: () => void): () => void {

@@ -34,12 +34,14 @@ export function eventJson (type: string, payload: unknown): string {
 /**
  * Validate an event that was parsed from JSON, without serialising it if possible.
  *
+ * @returns the approximate size of its payload
  * @throws {HivemindError} HIVE_API_BAD_REQUEST, HIVE_API_TOO_LARGE
  */
-export function checkEvent (type: string, payload: unknown): void {
+export function checkEvent (type: string, payload: unknown): number {
   // A character takes at most six bytes in JSON, so a short text always fits.
   const fits = typeof payload === 'string' && type.length + 6 * payload.length + 2 <= LIMITS.eventBytesMax
-  if (!fits || type.length > LIMITS.eventTypeBytesMax || !TYPE.test(type)) eventJson(type, payload)
+  return (fits && type.length <= LIMITS.eventTypeBytesMax && TYPE.test(type) ? payload : eventJson(type, payload))
+    .length
 }
 
 function serialise (type: string, payload: unknown): string {

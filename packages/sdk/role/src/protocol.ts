@@ -6,8 +6,18 @@ export {
 export { type ProcessStatus, type ProgramRequest, type ProgramSpec, programRequest } from './context/programs.ts'
 export { type ServedInstance, serveRequest } from './context/publishing.ts'
 export {
-  ADDRESSES_REQUEST, BACKUP_REQUESTS, type ClusterProblem, type ClusterProblems, EVENTS_REQUEST, eventsRequest,
-  PROBLEMS_REQUEST, REFRESH_REQUEST, type RoleEvent, SILENCE_REQUEST, silenceRequest
+  ADDRESSES_REQUEST,
+  BACKUP_REQUESTS,
+  type ClusterProblem,
+  type ClusterProblems,
+  EVENTS_REQUEST,
+  eventsRequest,
+  HISTORY_BYTES_MAX,
+  PROBLEMS_REQUEST,
+  REFRESH_REQUEST,
+  type RoleEvent,
+  SILENCE_REQUEST,
+  silenceRequest
 } from './context/queries.ts'
 export type { ResourceQuery } from './context/resources.ts'
 export { BATCH_MAX, BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from './context/writes.ts'

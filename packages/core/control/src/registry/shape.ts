@@ -29,8 +29,11 @@ export const tags = check(
 /** Nesting of a definition. */
 const LEVELS_MAX = 8
 
+/** What `isPlain` demands besides, for errors. */
+export const PLAIN_RULES = 'without the key __proto__ or half a surrogate pair'
+
 export const definition: Check = check(
-  `a JSON object of at most ${LIMITS.definitionBytesMax} bytes and ${LEVELS_MAX} levels`,
+  `a JSON object of at most ${LIMITS.definitionBytesMax} bytes and ${LEVELS_MAX} levels, ${PLAIN_RULES}`,
   value =>
     isObject(value) && isPlain(value, LEVELS_MAX) && utf8Bytes(JSON.stringify(value)) <= LIMITS.definitionBytesMax
 )

@@ -7,6 +7,7 @@
 import type { RoleSource } from '../entries/envelope.ts'
 import * as shape from '../entries/shape.ts'
 import { type Check, either, exactly, oneOf, shaped } from '../entries/shape.ts'
+import { SHIPPED_PACKAGES } from '../generated/shipped-protections.ts'
 import type { Control, PreviousVersion, Role } from '../state.ts'
 
 const PATH = shape.bounded(1_024)
@@ -14,6 +15,10 @@ export const source: Check = either(
   shaped({ type: oneOf('path', 'package'), at: PATH }, 'a path or package'),
   shaped({ type: exactly('archive'), at: shape.sha256, packedFrom: either(exactly(undefined), PATH) }, 'an archive')
 )
+
+/** Whether a role runs code that comes with hivemind. Its name does not tell, since a team may have used it. */
+export const isShippedRole = (role: Role | undefined): boolean =>
+  role?.source.type === 'package' && SHIPPED_PACKAGES.includes(role.source.at)
 
 /** Copy a source without unknown fields. */
 export const copySource = ({ type, at, packedFrom }: RoleSource): RoleSource =>

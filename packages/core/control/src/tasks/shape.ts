@@ -4,7 +4,7 @@ import * as shape from '../entries/shape.ts'
 import {
   type Check, check, either, exactly, listOf, oneOf, type Shape, shaped, text, utf8Bytes, whole
 } from '../entries/shape.ts'
-import { definition, isPlain } from '../registry/shape.ts'
+import { definition, isPlain, PLAIN_RULES } from '../registry/shape.ts'
 import { name as roleName } from '../roles/shape.ts'
 
 const queue = either(exactly(''), shape.named(NAMES.queue))
@@ -12,8 +12,8 @@ const target = either(exactly('*'), shape.id)
 const mark = either(exactly(undefined), exactly(true))
 const tries = whole(1, LIMITS.taskTriesMax)
 const problem = shape.bounded(LIMITS.taskProblemBytesMax)
-const result: Check = check(
-  `JSON of at most ${LIMITS.taskResultBytesMax} bytes`,
+export const result: Check = check(
+  `JSON of at most ${LIMITS.taskResultBytesMax} bytes and 8 levels, ${PLAIN_RULES}`,
   value => isPlain(value, 8) && utf8Bytes(JSON.stringify(value)) <= LIMITS.taskResultBytesMax
 )
 

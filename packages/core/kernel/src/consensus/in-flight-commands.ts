@@ -5,7 +5,7 @@
  * Pure.
  */
 import { type Index, type Term, index as toIndex } from '@hivemind/base'
-import type { Draft, Envelope } from '@hivemind/control'
+import { type Draft, type Envelope, previousAnswer } from '@hivemind/control'
 import { type Entry, tailAfter } from '@hivemind/raft'
 import type { EntryWaiter, Kernel } from '../state.ts'
 
@@ -21,6 +21,11 @@ export function waitersOf (kernel: Kernel, key: string): EntryWaiter[] | undefin
   const at = key === '' ? undefined : kernel.inFlight.get(key)
   return at === undefined ? undefined : kernel.awaitedEntries.get(at)?.waiters
 }
+
+/** Whether a command is in the log already, applied or not. */
+export const isKnownCommand = (kernel: Kernel, draft: Draft): boolean =>
+  waitersOf(kernel, commandKey(draft)) !== undefined ||
+  (draft.session !== '' && previousAnswer(kernel.control, draft.session, draft.sequence) !== null)
 
 /** The content of an entry. The one that this leader proposed need not be decoded again. */
 export function envelopeOf (kernel: Kernel, { index, term, kind, payload }: Entry): Envelope | null {

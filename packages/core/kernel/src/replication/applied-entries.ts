@@ -43,6 +43,7 @@ export function applyEntries (kernel: Kernel, entries: readonly Entry[], effects
     const successions = successionsIn(kernel.control, envelope)
     const outcome = stepControl(kernel.control, { index: entry.index, term: entry.term, kind: entry.kind, envelope })
     rows.push({ entry, envelope, outcome })
+    kernel.bytesSinceSnapshot += entry.payload.length
     if (outcome.error === null) {
       recordSuccessions(kernel, envelope, successions)
       recordResignation(kernel, envelope)

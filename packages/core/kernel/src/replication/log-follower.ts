@@ -166,6 +166,7 @@ export function installState (
   notePullProgress(kernel, id)
   kernel.control = state
   kernel.snapshotIndex = index
+  kernel.bytesSinceSnapshot = 0
   recordUnknownGrants(kernel)
   if (kernel.mode === 'raft') advanceRaft(kernel, from, effects)
   else kernel.raft = restartRaft(kernel)

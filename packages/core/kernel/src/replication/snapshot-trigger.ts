@@ -2,7 +2,8 @@
  * Snapshot trigger: decides when to save the state, so that a restart applies few entries and Raft can drop old ones.
  *
  * Pure. Under load a snapshot costs throughput, so they are rare, and rarer the larger the state is. After a second
- * without entries it costs nothing, and fewer new entries are enough.
+ * without entries it costs nothing, and fewer new entries are enough. Large entries bring one early, because all
+ * entries since the last snapshot are in memory, also after a restart.
  */
 import { fingerprint, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import { exportState, recordCount } from '@hivemind/control'
@@ -17,19 +18,31 @@ const IDLE_SHARE = 10
 /** Called after entries were applied. */
 export function snapshotWhenDue (kernel: Kernel, effects: Effects): void {
   kernel.lastAppliedAt = kernel.tick
-  if (isSnapshotDue(kernel)) takeSnapshot(kernel, effects)
+  if (isSnapshotDue(kernel) || hasTooManyBytes(kernel)) takeSnapshot(kernel, effects)
 }
 
 /** Take a snapshot on an idle log. */
 export function snapshotTick (kernel: Kernel, effects: Effects): void {
-  if (kernel.tick < kernel.lastAppliedAt + IDLE_TICKS) return
-  if (entriesSinceSnapshot(kernel) >= snapshotInterval(kernel) / IDLE_SHARE) takeSnapshot(kernel, effects)
+  if (kernel.tick >= kernel.lastAppliedAt + IDLE_TICKS && isDueWhenIdle(kernel)) takeSnapshot(kernel, effects)
 }
 
 /** Ticks until `snapshotTick` may take a snapshot. */
 export function ticksToSnapshot (kernel: Kernel): number {
-  const isNeeded = !kernel.snapshotting && entriesSinceSnapshot(kernel) >= snapshotInterval(kernel) / IDLE_SHARE
+  const isNeeded = !kernel.snapshotting && isDueWhenIdle(kernel)
   return isNeeded ? kernel.lastAppliedAt + IDLE_TICKS - kernel.tick : Number.POSITIVE_INFINITY
+}
+
+const isDueWhenIdle = (kernel: Kernel): boolean =>
+  entriesSinceSnapshot(kernel) >= snapshotInterval(kernel) / IDLE_SHARE || hasTooManyBytes(kernel)
+
+/**
+ * The limit grows with the state, so that writing snapshots costs no more than writing the log. Each node lowers it by
+ * up to a quarter, for the reason given at `isSnapshotDue`.
+ */
+function hasTooManyBytes ({ bytesSinceSnapshot: bytes, control, self }: Kernel): boolean {
+  const limit = Math.max(LIMITS.snapshotEveryBytes, control.definitionBytes)
+  // The first comparison spares most writes the hash.
+  return bytes >= limit / 2 && bytes >= limit * (1 - intervalOffset(self) / 4)
 }
 
 const entriesSinceSnapshot = ({ control, snapshotIndex }: Kernel): number => control.appliedIndex - snapshotIndex
@@ -63,6 +76,7 @@ function takeSnapshot (kernel: Kernel, effects: Effects): void {
   if (kernel.snapshotting) return
   const { appliedIndex: index, appliedTerm: term } = kernel.control
   kernel.snapshotting = true
+  kernel.bytesSinceSnapshot = 0
   kernel.snapshotPauseUntil = ticks(kernel.tick + LIMITS.snapshotPauseTicks)
   effects.push({ type: 'take-snapshot', lane: 'log', index, term, snapshot: exportState(kernel.control) })
 }

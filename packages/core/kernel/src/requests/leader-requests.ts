@@ -5,14 +5,16 @@
  * entry: until then it does not know every result of its predecessors.
  */
 import type { ErrorCode, ErrorDetails, Index, NodeId } from '@hivemind/base'
-import { checkVoterOnly, errorFromCode } from '@hivemind/control'
+import { checkVoterOnly, type Draft, errorFromCode } from '@hivemind/control'
 import { isEstablishedLeader, stepRaft } from '../consensus/consensus.ts'
+import { spaceError } from '../consensus/disk-space.ts'
 import { knowsInheritedCommands } from '../consensus/in-flight-commands.ts'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import { handleJoinRequest } from '../join/join-admission.ts'
 import type { Request } from '../message.ts'
 import { answerRequester } from '../proposals/answers.ts'
+import { mustQueue, queueEvents, takeQueuedEvents } from '../proposals/event-queue.ts'
 import { holdRequest, propose, resultWithoutEntry } from '../proposals/proposals.ts'
 import type { Kernel, LeaderRequest } from '../state.ts'
 
@@ -21,11 +23,29 @@ export function serveRequest (kernel: Kernel, work: LeaderRequest, effects: Effe
   const { request } = work
   if (!isEstablishedLeader(kernel) && mustHold(kernel, work)) return holdRequest(kernel, work, effects)
   switch (request.type) {
-    case 'propose': return propose(kernel, work, request.drafts, effects)
+    case 'propose': return proposeInTurn(kernel, work, request.drafts, effects)
     case 'admit': return handleJoinRequest(kernel, work, request, effects)
     case 'read-index': return startRead(kernel, work, request, effects)
     case 'transfer': return transferLeadership(kernel, work, request, effects)
   }
+}
+
+function proposeInTurn (kernel: Kernel, work: LeaderRequest, drafts: readonly Draft[], effects: Effects): void {
+  if (!mustQueue(kernel, drafts)) return proposeIfSpace(kernel, work, drafts, effects)
+  const error = queueEvents(kernel, work, drafts)
+  if (error !== null) answerRequester(kernel, work.requester, { type: 'refused', error }, effects)
+}
+
+function proposeIfSpace (kernel: Kernel, work: LeaderRequest, drafts: readonly Draft[], effects: Effects): void {
+  const error = spaceError(kernel, work.requester, drafts)
+  if (error === null) propose(kernel, work, drafts, effects)
+  else answerRequester(kernel, work.requester, { type: 'refused', error }, effects)
+}
+
+/** Append the events whose turn has come. */
+export function serveQueuedEvents (kernel: Kernel, effects: Effects): void {
+  if (kernel.eventQueue.requests.size === 0) return
+  for (const { work, drafts } of takeQueuedEvents(kernel)) proposeIfSpace(kernel, work, drafts, effects)
 }
 
 /**
@@ -34,8 +54,10 @@ export function serveRequest (kernel: Kernel, work: LeaderRequest, effects: Effe
 function mustHold (kernel: Kernel, work: LeaderRequest): boolean {
   const { request, requester } = work
   if (request.type === 'transfer' || request.type === 'read-index') return false
-  return request.type !== 'propose' || requester.type === 'own' || !knowsInheritedCommands(kernel) ||
-    request.drafts.some(draft => resultWithoutEntry(kernel, work, draft)?.type === 'refused')
+  if (request.type !== 'propose' || requester.type === 'own' || !knowsInheritedCommands(kernel)) return true
+  const { drafts } = request
+  return mustQueue(kernel, drafts) || spaceError(kernel, requester, drafts) !== null ||
+    drafts.some(draft => resultWithoutEntry(kernel, work, draft)?.type === 'refused')
 }
 
 /** Serve the requests that waited for the term's first entry. */

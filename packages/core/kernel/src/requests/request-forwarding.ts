@@ -6,6 +6,7 @@
  */
 import { type ErrorDetails, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import type { Draft } from '@hivemind/control'
+import { votersShortOfSpace } from '../consensus/disk-space.ts'
 import {
   currentLeader, degradedReason, hasLostQuorum, isDegraded, shutOutReporter, unreachedLeader
 } from '../consensus/known-leader.ts'
@@ -13,12 +14,15 @@ import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import type { Answer, AskMessage, Request } from '../message.ts'
 import { answerLocally, answerRequester, changedOnFailure, endRequest } from '../proposals/answers.ts'
+import { clearEventQueue, isAppend } from '../proposals/event-queue.ts'
 import type { Kernel, PendingRequest, Requester } from '../state.ts'
 import { withActors } from './actors.ts'
 import { serveRequest } from './leader-requests.ts'
 
 /** Send a request again when the answer takes longer: the frame may have been lost. */
 const RESEND_TICKS = 50
+/** Events may be waiting in the leader's queue, and each copy adds to the load that has filled it. */
+const RESEND_EVENTS_TICKS = 150
 /** Longest deadline of a request: five minutes by default. */
 const DEADLINE_TICKS_MAX = 15_000
 /** Pending requests are checked at this interval. */
@@ -144,6 +148,7 @@ export function returnLeaderRequests (kernel: Kernel, leader: NodeId | null, eff
   const error = errorOf('HIVE_NOT_LEADER', `${kernel.name} is not the leader any more`)
   const lost: Answer = { type: 'refused', error }
   for (const { requester } of kernel.heldRequests.splice(0)) answerRequester(kernel, requester, lost, effects)
+  for (const { requester } of clearEventQueue(kernel)) answerRequester(kernel, requester, lost, effects)
   for (const { work } of kernel.heldJoins.splice(0)) answerRequester(kernel, work.requester, lost, effects)
   for (const { requester } of kernel.pendingReads.values()) answerRequester(kernel, requester, lost, effects)
   kernel.pendingReads.clear()
@@ -168,10 +173,13 @@ export function retryPending (kernel: Kernel, effects: Effects): void {
     const error = expiryError(kernel, pending)
     if (error !== null) endRequest(kernel, pending, { type: 'refused', error }, effects)
     else if (pending.sentTo === null) sendToLeader(kernel, pending, effects)
-    else if (pending.sentTo !== kernel.self && kernel.tick - pending.sentAt > RESEND_TICKS)
+    else if (pending.sentTo !== kernel.self && kernel.tick - pending.sentAt > resendTicks(pending.request))
       sendToLeader(kernel, pending, effects)
   }
 }
+
+const resendTicks = (request: Request): number =>
+  request.type === 'propose' && isAppend(request.drafts) ? RESEND_EVENTS_TICKS : RESEND_TICKS
 
 /** A request waits through an election, even if the cluster counts as degraded meanwhile. */
 function expiryError (kernel: Kernel, pending: PendingRequest): ErrorDetails | null {
@@ -180,13 +188,17 @@ function expiryError (kernel: Kernel, pending: PendingRequest): ErrorDetails | n
   // A newcomer asks again by itself.
   const givesUp = pending.owner.type === 'client' ? hasLostQuorum(kernel) : isDegraded(kernel)
   if (kernel.tick < deadlineAt && !givesUp) return null
-  if (isDegraded(kernel)) {
-    const advice = shutOutReporter(kernel) === null ? {} : { hint: 'Until then, run the command on another node.' }
-    return errorOf('HIVE_DEGRADED', degradedReason(kernel), { changed, ...advice })
-  }
+  if (isDegraded(kernel)) return errorOf('HIVE_DEGRADED', degradedReason(kernel), { changed, ...degradedHint(kernel) })
   if (sent) return errorOf('HIVE_TIMEOUT', 'the leader did not answer before the deadline', { changed })
   const leader = unreachedLeader(kernel)
   if (leader === null) return errorOf('HIVE_DEGRADED', 'no leader was found before the deadline', { changed })
   const hint = `Repair the network between ${kernel.name} and the voters, or run the command on another node.`
   return errorOf('HIVE_DEGRADED', `${kernel.name} does not reach the leader ${leader}`, { changed, hint })
+}
+
+/** The usual hint is to start the missing voters. */
+function degradedHint (kernel: Kernel): { readonly hint?: string } {
+  if (shutOutReporter(kernel) !== null) return { hint: 'Until then, run the command on another node.' }
+  if (votersShortOfSpace(kernel).length === 0) return {}
+  return { hint: 'Free some space on those disks, and start any missing voters (hivemind cp peers). Then try again.' }
 }

@@ -80,6 +80,16 @@ export function status (raft: Raft): RaftView {
 
 export const isLearner = ({ log }: Raft, id: NodeId): boolean => configurationOf(log).learners.includes(id)
 
+/** What a leader has appended and not yet committed; nothing on other nodes. */
+export const uncommitted = ({
+  log,
+  commit,
+  leaderState
+}: Raft): { readonly entries: number, readonly bytes: number } =>
+  leaderState === null
+    ? { entries: 0, bytes: 0 }
+    : { entries: lastIndexOf(log) - commit, bytes: leaderState.pendingBytes }
+
 export const leaderOf = (raft: Raft): NodeId | null => raft.leader
 
 /** The term of an entry in memory or of the point before the first; null for any other index. */

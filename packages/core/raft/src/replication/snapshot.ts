@@ -4,18 +4,22 @@
  * Pure. Snapshots do not pass through Raft: a leader offers an index, and the follower fetches history and state
  * through it by another protocol. So a large transfer delays no heartbeat, and any node can be its source.
  */
-import { type Index, index, type NodeId } from '@hivemind/base'
+import { type Index, index, LIMITS, type NodeId } from '@hivemind/base'
 import type { Message } from '../input.ts'
-import { compactThrough, lastIndexOf, restartLog, termIn } from '../log.ts'
+import { compactThrough, countWithin, lastIndexOf, restartLog, termIn } from '../log.ts'
 import type { Ready } from '../ready.ts'
 import { becomeFollower } from '../role.ts'
 import type { Raft, SnapshotPoint } from '../state.ts'
 import { afterCommit, commitThrough, moveCommit } from './commit.ts'
 import { acceptAppend } from './follower.ts'
 
-/** Drop applied entries from memory, but keep `trailing` for followers that are a little behind. */
+/**
+ * Drop applied entries from memory, but keep `trailing` for followers that are a little behind, or fewer if they are
+ * large.
+ */
 export function compactLog (raft: Raft, through: Index, trailing: number): void {
-  const to = index(Math.min(through, raft.commit, raft.persisted) - Math.max(0, trailing))
+  const last = index(Math.min(through, raft.commit, raft.persisted))
+  const to = index(last - countWithin(raft.log, last, trailing, LIMITS.logTrailingBytes))
   if (to > raft.log.base.index) compactThrough(raft.log, to)
 }
 

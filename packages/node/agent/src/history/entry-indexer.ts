@@ -1,5 +1,6 @@
 /**
- * Maintains an index of the log in the database: that of events by their type, or that of entries by their object.
+ * Maintains an index of the log in the database: that of the roles' events by their type, or that of entries by their
+ * object.
  *
  * Newly applied rows are indexed from memory, in batches. What is missing after a start or a snapshot is read from the
  * log. Nothing waits for the index: it may be slightly behind, and knows how far it is complete.
@@ -123,6 +124,9 @@ export class EntryIndexer<Row> {
   }
 }
 
+/**
+ * Only `context.history` reads it, so the events of clients are left out. Releases before 0.1.7 have indexed them too.
+ */
 export const eventIndexer = (
   { db, ...options }: Pick<IndexerOptions<EventRow>, 'wal' | 'onFailure'> &
     { readonly db: Pick<Db, 'indexEvents' | 'indexedThrough'> }
@@ -130,7 +134,7 @@ export const eventIndexer = (
   ...options,
   index: { add: (rows, through) => db.indexEvents(rows, through), through: () => db.indexedThrough() },
   rowsOf (index, envelope) {
-    const found = eventIn(envelope)
+    const found = envelope.type === 'role-wrote' ? eventIn(envelope) : null
     return found === null ? [] : [{ type: found.event, index }]
   }
 })

@@ -17,10 +17,12 @@ export interface LogRow {
   readonly hash: string
   /** Null for no-ops and undecodable payloads. */
   readonly envelope: Envelope | null
+  /** The stored size of the entry. */
+  readonly bytes: number
 }
 
 /** An event of a client is shown under its own name with its own payload, every other entry as it is in the log. */
-export function rowOf ({ index, term, epoch, kind, hash, envelope }: LogRow): ApiRow {
+export function rowOf ({ index, term, epoch, kind, hash, envelope }: Omit<LogRow, 'bytes'>): ApiRow {
   const place = { index, term, epoch }
   if (envelope === null) {
     const [shown, type] =

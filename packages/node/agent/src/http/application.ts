@@ -23,6 +23,7 @@ import {
 import { authorise, checkAccess } from './auth/authorisation.ts'
 import { guardRemoteCallers } from './auth/remote-callers.ts'
 import { TokenAuthority } from './auth/token-authority.ts'
+import { AppendQueue } from './call/append-queue.ts'
 import type { Service } from './call/call.ts'
 import { type DelegatedCall, delegate } from './call/delegation.ts'
 import { ForwardedReads, forwardingMember } from './call/forwarded-reads.ts'
@@ -34,12 +35,13 @@ import { ReadIndexBatcher } from './read-index-batching.ts'
 import { logAccess, requestIdOf } from './routing/access-log.ts'
 import { auditError, detailsOf } from './routing/failed-calls.ts'
 import { checkValueCount, countValues } from './routing/json-limit.ts'
-import { LOAD_LIMITS, type Load, limitLoad } from './routing/load-limits.ts'
+import { LOAD_LIMITS, type Load, limitLoad, limitUnreadAnswers } from './routing/load-limits.ts'
 import { RpcServer } from './routing/ndjson-rpc.ts'
 import { addRoutes, carryOut, parseDeadline } from './routing/router.ts'
 import type { HttpOptions } from './server.ts'
 import { ChangeWatcher } from './streams/change-watcher.ts'
 import { LogPages } from './streams/log-pages.ts'
+import { StalledReaders } from './streams/stalled-readers.ts'
 
 export interface Application {
   readonly load: Load
@@ -73,7 +75,7 @@ export async function openApplication (
   const service: Service = {
     node, log, tickMs, logPages: new LogPages(node), readIndex, tokens: new TokenAuthority(node, readIndex),
     changes: new ChangeWatcher(node), reads: new ForwardedReads(node, peers?.calls), delegate: delegation, https,
-    peers, stopping
+    appends: new AppendQueue(), stalledReaders: new StalledReaders(), peers, stopping
   }
   const app = application(log, audit)
   logAccess(app, log)
@@ -86,6 +88,7 @@ export async function openApplication (
   const callerOf = callerResolver(authentication)
   guardRemoteCallers(app, { https, transportOf, callerOf })
   const load = limitLoad(app, limits, stopping)
+  limitUnreadAnswers(app, service.stalledReaders)
   authorise(app)
   addRoutes(app, service, HANDLERS, load)
   await app.ready()

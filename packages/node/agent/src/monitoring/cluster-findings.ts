@@ -61,6 +61,9 @@ export function linkFindings (control: Control, links: readonly BrokenLink[]): r
   })
 }
 
+export const spaceFindings = (voters: readonly string[]): readonly Finding[] =>
+  voters.length === 0 ? [] : [finding('events-refused', 'cluster', { voters })]
+
 function unsupportedSize ({ members: { size } }: Control): readonly Finding[] {
   return size <= LIMITS.membersSupported ? [] : [finding('cluster-size', 'cluster', { size })]
 }

@@ -14,7 +14,8 @@ import { isDrainPause } from '@hivemind/catalogue'
 import { isUnreachable } from '@hivemind/control'
 import { factsOf, isReplica, type StoredContents } from '@hivemind/feed'
 import {
-  brokenLinks, clusterStatus, cutOffFrom, degradedReason, isDegraded, linkFact, shutOutReporter, workingLeader
+  brokenLinks, clusterStatus, cutOffFrom, degradedReason, isDegraded, linkFact, shutOutReporter, votersShortOfSpace,
+  workingLeader
 } from '@hivemind/kernel'
 import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/role/protocol'
 import { replaceFileSync } from '@hivemind/system'
@@ -27,7 +28,7 @@ import { WRITE_MS } from '../secrets/writes.ts'
 import { diskShortage } from '../storage/disk-full.ts'
 import type { CandidateCache } from './causes/candidate-cache.ts'
 import { DrainErrors } from './causes/drain-errors.ts'
-import { clusterFindings, linkFindings } from './cluster-findings.ts'
+import { clusterFindings, linkFindings, spaceFindings } from './cluster-findings.ts'
 import { copyFindings, rollbackFindings } from './copy-findings.ts'
 import { decodeEvidence, type MissingEvidence } from './evidence/evidence-fact.ts'
 import { evidenceFindings } from './evidence/evidence-findings.ts'
@@ -36,6 +37,7 @@ import { taskFindings } from './evidence/task-findings.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { HostWatch, type HostWatchOptions } from './host/host-watch.ts'
 import { type Checks, findingsOf, Readings } from './host/readings.ts'
+import { SpaceWatch } from './host/space-watch.ts'
 import { isOfDisabledRole, mayReport, mergeProblems, type Report, withOneUpgrade, withTraits } from './merge.ts'
 import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
 import {
@@ -55,6 +57,7 @@ export interface RoleReporter {
 
 interface MonitorOptions extends HostWatchOptions {
   readonly wal: Wal
+  readonly snapshotFails: () => boolean
   /** Null while this node has no roles. */
   readonly roleReports: () => RoleReporter | null
   readonly roleStatus: (role: string) => RoleStatus | null
@@ -91,6 +94,7 @@ export class Monitor {
   readonly #evidence: OwnEvidence
   readonly #dropped: DroppedEntries
   readonly #host: HostWatch
+  readonly #space: SpaceWatch
   readonly #readings: Readings
   readonly #recoveryKey = new RecoveryKeyCheck()
   readonly #muteIndex = new MuteIndex()
@@ -113,6 +117,7 @@ export class Monitor {
       findings: async () => [...await options.roleReports()?.findings() ?? [], ...this.#clusterFindings()]
     })
     this.#host = new HostWatch(options)
+    this.#space = new SpaceWatch(options)
     this.#readings = new Readings(this.#checks(), options.log)
     const known = async (): Promise<readonly ClusterProblem[]> => await this.knownProblems()
     options.calls.handle('problems', async function * (input) {
@@ -125,7 +130,11 @@ export class Monitor {
 
   start (): void {
     this.#timer = setInterval(() => void this.#check(), CHECK_MS).unref()
-    this.#unsubscribe = this.#options.runtime.appliedIndex.subscribe(() => this.#dropEnded())
+    this.#unsubscribe = this.#options.runtime.appliedIndex.subscribe(() => {
+      this.#space.checkIfGrown()
+      this.#dropEnded()
+    })
+    void this.#space.check()
     void this.#evidence.confirmStart()
     const saved = loadProblems(this.#options.dataDirectory)
     if (saved !== null) void this.#restore(saved)
@@ -272,7 +281,7 @@ export class Monitor {
       this.knowsAll && !isDegraded(kernel) ? evidenceFindings(kernel.control, id => this.#evidenceOf(id)) : []
     return [
       ...noQuorum, ...oldLogFindings(kernel), ...linkFindings(kernel.control, links),
-      ...ofLog, ...ofTasks, ...unconfirmed
+      ...spaceFindings(votersShortOfSpace(kernel)), ...ofLog, ...ofTasks, ...unconfirmed
     ]
   }
 
@@ -285,6 +294,8 @@ export class Monitor {
       'the HTTPS port': () => nodeFindings(kernel.name, null, https()),
       'the processes': () => processFindings(kernel),
       'the log': () => [...relayFindings(kernel), ...cutOffFindings(kernel), ...splitFindings(kernel)],
+      'the snapshots': () =>
+        this.#options.snapshotFails() ? [finding('snapshot-fails', `node/${kernel.name}`, { node: kernel.name })] : [],
       'copies of disks': () => [
         ...rollbackFindings(kernel.name, rollback()),
         ...copyFindings(kernel.control, refusedCopies(), performance.now())
@@ -305,6 +316,7 @@ export class Monitor {
     const { kernel, runtime, log } = this.#options
     try {
       if (kernel.phase === 'member') runtime.feed({ type: 'publish', facts: [linkFact(kernel)] })
+      void this.#space.check()
       await this.#readings.refresh(RESULT_MS)
       const findings = findingsOf(kernel.name, [...this.#readings.latest(), ...this.#host.readings()])
       this.#ofNode.end(one => isOfDisabledRole(kernel.control, one))

@@ -22,7 +22,8 @@ import {
   type Target,
   type Task,
   type TaskTables,
-  taskAssignments
+  taskAssignments,
+  taskResult
 } from '@hivemind/control'
 import type { ActionRequest, ActionResult, Origin } from '@hivemind/role/protocol'
 import { replaceFileSync } from '@hivemind/system'
@@ -199,7 +200,7 @@ export class TaskRunner {
     const ending = signal.aborted
       ? CANCELLED
       : runner?.canAct === true
-        ? await runner.act(action, signal)
+        ? storable(await runner.act(action, signal))
         : ROLE_STOPPED
     const result = ending.outcome === 'failed' ? this.#withoutError(task, row, ending) : ending
     if (this.#stopped && result.outcome === 'interrupted') return // The next process of the agent reports it.
@@ -248,6 +249,11 @@ export class TaskRunner {
     return result?.error ?? (answer.type === 'refused' ? answer.error : null)
   }
 }
+
+/** The leader would refuse such a report for good, and the task would never end. */
+const storable = (ended: ActionResult): ActionResult => taskResult.holds(ended.result)
+  ? ended
+  : { outcome: 'failed', result: null, problem: `it succeeded, but its result is not ${taskResult.expected}` }
 
 const AGENT_EXITED: ActionResult = { outcome: 'interrupted', result: null, problem: 'the agent ended while it ran' }
 const CANCELLED: ActionResult = { outcome: 'interrupted', result: null, problem: 'it was cancelled before it ran' }

@@ -71,6 +71,8 @@ export class Runtime {
   readonly wallClock: WallClock
   readonly transfers: LogTransfers
   readonly copyGuard: CopyGuard
+  /** Whether the last snapshot could not be encoded. */
+  snapshotFails = false
   readonly #options: RuntimeOptions
   readonly #lane: LogLane
   readonly #inputs: Input[] = []
@@ -311,8 +313,10 @@ export class Runtime {
 
   async #takeSnapshot ({ index, term, snapshot }: Effect & { type: 'take-snapshot' }): Promise<void> {
     const { wal, log, outcomes, retainEntries } = this.#options
+    const bytes = await this.#encodeSnapshot(snapshot)
+    // The log on disk keeps all entries, so those in memory can go.
+    if (bytes === null) return this.feed({ type: 'snapshot-taken', index })
     try {
-      const bytes = await encodeSnapshot(snapshot)
       outcomes.noteSnapshot(index)
       const saved = await this.#snapshots.save({ index, term, bytes }, () => outcomes.save())
       this.feed({ type: 'snapshot-taken', index }) // Also when a newer one from a peer replaces it.
@@ -321,6 +325,19 @@ export class Runtime {
       log.info({ index, bytes: bytes.length, first }, 'snapshot taken')
     } catch (error) {
       this.#options.onDiskFailure(error)
+    }
+  }
+
+  /** All nodes have the same state, so none may stop because of it. @returns null if it cannot be encoded */
+  async #encodeSnapshot (snapshot: ControlSnapshot): Promise<Uint8Array | null> {
+    try {
+      const bytes = await encodeSnapshot(snapshot)
+      this.snapshotFails = false
+      return bytes
+    } catch (error) {
+      this.#options.log.error({ err: error, index: snapshot.appliedIndex }, 'the state cannot be saved as a snapshot')
+      this.snapshotFails = true
+      return null
     }
   }
 

@@ -11,6 +11,7 @@ import type { Events } from '../events/event-reader.ts'
 import type { NodeUsage } from '../facts/node-usage.ts'
 import type { LogRow } from '../history/log-rows.ts'
 import type { ObjectEntries } from '../history/object-index.ts'
+import type { ReadOptions } from '../history/row-reader.ts'
 import type { Matches, Search } from '../history/search-index.ts'
 import type { Monitor } from '../monitoring/monitor.ts'
 import type { Convergence } from '../roles/convergence/convergence.ts'
@@ -159,11 +160,10 @@ export interface LocalNode {
   /**
    * Applied entries in index order. For a linearizable read, wait for a read index first.
    *
-   * @param limit - 1 to 10,000 entries; fewer are returned when they exceed 8 MiB
-   * @param where - `disk` reads recent entries from the disk of this node too, not from memory
+   * @param limit - 1 to 10,000 entries; fewer are returned when they are large, but always the first
    * @throws {HivemindError} HIVE_LOG_COMPACTED below the first kept entry
    */
-  readLog (from: Index, limit: number, where?: 'anywhere' | 'disk'): Promise<readonly LogRow[]>
+  readLog (from: Index, limit: number, options?: ReadOptions): Promise<readonly LogRow[]>
   firstIndex (): Index
   /** Positions, and the events that have taken effect. */
   readonly events: Events
@@ -173,8 +173,6 @@ export interface LocalNode {
   backup (deadlineMs: number): Promise<AsyncGenerator<Uint8Array, void, void>>
   /** Last entry that `readLog` returns. `view` may be ahead by entries that are not on this disk yet. */
   readableIndex (): Index
-  /** Indexes of events of one type, in ascending order. */
-  findEvents (type: string, from: Index, limit: number): Promise<readonly Index[]>
   /** Find entries by actor and object. */
   searchLog (search: Search): Promise<Matches>
   readonly objects: ObjectEntries

@@ -7,22 +7,27 @@ import type { Db } from '@hivemind/db'
 import type { AppliedRow } from '@hivemind/kernel'
 import t from 'tap'
 import { eventIndexer } from '../../src/history/entry-indexer.ts'
-import { append, eventEntries, eventEnvelope, newDb, newWal, type Test } from '../fixtures/disk.ts'
+import { append, entriesOf, eventEnvelope, newDb, newWal, roleEvent, type Test } from '../fixtures/disk.ts'
 
 const END = 300
 
+/** Every third entry is a role's event of the type `third`. Clients append that type too. */
+const ENVELOPES = Array.from({ length: END }, (_, at) =>
+  [eventEnvelope('third'), roleEvent('clock', 'other'), roleEvent('clock', 'third')][at % 3]!)
+const ENTRIES = entriesOf(ENVELOPES)
+
 /** Rows as the kernel returns them. */
 function rowsOf (from: number, through: number): AppliedRow[] {
-  return eventEntries(from, through).map(entry => ({
+  return ENTRIES.slice(from - 1, through).map(entry => ({
     entry: entry as AppliedRow['entry'],
-    envelope: eventEnvelope(entry.index % 3 === 0 ? 'third' : 'other'),
+    envelope: ENVELOPES[entry.index - 1]!,
     outcome: { refusal: null, repeats: null, changes: [] } as unknown as AppliedRow['outcome']
   }))
 }
 
 async function made (t: Test) {
   const [wal, db] = [await newWal(t), await newDb(t)]
-  await append(wal, eventEntries(1, END))
+  await append(wal, ENTRIES)
   const faults: unknown[] = []
   return { wal, db, faults, indexing: eventIndexer({ wal, db, onFailure: fault => faults.push(fault) }) }
 }
@@ -30,7 +35,7 @@ async function made (t: Test) {
 const thirds = (from: number, through: number): number[] =>
   Array.from({ length: through - from + 1 }, (_, at) => from + at).filter(at => at % 3 === 0)
 
-const found = async (db: Db): Promise<Index[]> => await db.eventsByType('third', index(1), END)
+const found = async (db: Db): Promise<Index[]> => (await db.latestEvents('third', index(END), END)).reverse()
 
 t.test('entries from before the start are indexed from the log', async t => {
   const { db, indexing } = await made(t)

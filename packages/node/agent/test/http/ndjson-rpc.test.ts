@@ -107,10 +107,21 @@ t.test('an invalid call is refused without affecting others', async t => {
   socket.destroy()
 })
 
+t.test('a line with the key __proto__ is refused, and the other calls of the connection go on', async t => {
+  const run = await startServer(t)
+  const socket = await openRpc(run)
+  for (const key of ['__proto__', '\\u005f_proto__']) {
+    const line = `{"id":1,"call":"log-append","body":{"events":[{"type":"x","payload":{"${key}":{}}}]}}\n`
+    t.match(await answers(socket, line, 1), [{ id: 1, status: 400, problem: { detail: /__proto__/ } }])
+  }
+  t.same(run.node.asked, [])
+  socket.destroy()
+})
+
 t.test('a line without a valid id closes the connection', async t => {
   const run = await startServer(t)
-  for (const text of ['\n', 'x\n', '{}\n', '{"id":"1","call":"status"}\n', '{"id":1,"call":"status","__proto__":{}}\n',
-    '{"id":1,"call":"status","\\u005f_proto__":{}}\n', 'x'.repeat(API_LIMITS.callLineBytesMax + 1)]) {
+  for (const text of ['\n', 'x\n', '{}\n', '{"id":"1","call":"status"}\n',
+    'x'.repeat(API_LIMITS.callLineBytesMax + 1)]) {
     const socket = await openRpc(run)
     socket.on('error', () => undefined)
     socket.write(text)

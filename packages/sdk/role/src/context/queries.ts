@@ -49,15 +49,16 @@ export interface RoleEvent {
 }
 
 /**
- * Read the latest events of a type, the oldest of them first, as far back as the log of this node reaches. One that was
- * written within the last seconds may be missing.
+ * Read the latest events of a type that this role has written, the oldest of them first, as far back as the log of this
+ * node reaches. One that was written within the last seconds may be missing.
  *
- * @param limit - at most 1,000
+ * @param limit - at most 1,000; of large events, only the newest 8 MiB are returned
  * @throws {HivemindError} HIVE_ROLE_UNDECLARED when the type is not in `proposes.events`
  */
 export type EventHistory = (event: string, limit: number) => Promise<readonly RoleEvent[]>
 
 export const EVENTS_REQUEST = 'events'
+export const HISTORY_BYTES_MAX = 8 * 1024 * 1024
 
 export const eventsRequest = z.strictObject({ event: named(NAMES.event), limit: z.int().min(1).max(1_000) })
 

@@ -6,7 +6,7 @@ import { HivemindError } from '@hivemind/base'
 import { membershipRequest, NEEDS_REQUEST, type NewJoinToken, type RoleOnNode } from '../context/membership.ts'
 import { type ProcessStatus, type ProgramSpec, programRequest } from '../context/programs.ts'
 import { type ServedInstance, serveRequest } from '../context/publishing.ts'
-import { eventsRequest, type RoleEvent } from '../context/queries.ts'
+import { eventsRequest, HISTORY_BYTES_MAX, type RoleEvent } from '../context/queries.ts'
 import type { SecretWriteInput } from '../context/secrets.ts'
 import type { Role } from '../definition/definition.ts'
 import { errorFrom, errorOf } from '../errors.ts'
@@ -107,9 +107,14 @@ export class SecretsDouble {
 /** Answers `context.history` from what the role has written. */
 export function eventsIn (written: ReadonlyArray<{ readonly fact: RoleFact }>, input: unknown): readonly RoleEvent[] {
   const { event, limit } = eventsRequest.parse(input)
-  return written.flatMap(({ fact }, at) => fact.type === 'event-appended' && fact.body.event === event
+  const latest = written.flatMap(({ fact }, at) => fact.type === 'event-appended' && fact.body.event === event
     ? [{ index: at + 1, at: 0, payload: fact.body.payload }]
     : []).slice(-limit)
+  let bytes = 0
+  return latest.slice(1 + latest.findLastIndex(one => {
+    bytes += Buffer.byteLength(JSON.stringify(one))
+    return bytes > HISTORY_BYTES_MAX
+  }))
 }
 
 /**

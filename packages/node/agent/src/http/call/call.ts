@@ -13,7 +13,9 @@ import type { HttpsPort } from '../listeners/https-port.ts'
 import type { ReadIndexBatcher } from '../read-index-batching.ts'
 import type { ChangeWatcher } from '../streams/change-watcher.ts'
 import type { LogPages } from '../streams/log-pages.ts'
+import type { StalledReaders } from '../streams/stalled-readers.ts'
 import type { Streamed } from '../streams/streamed.ts'
+import type { AppendQueue } from './append-queue.ts'
 import type { DelegatedCall } from './delegation.ts'
 import type { ForwardedReads } from './forwarded-reads.ts'
 
@@ -22,7 +24,9 @@ export interface Service {
   readonly node: LocalNode
   readonly log: Log
   readonly tickMs: number
+  readonly appends: AppendQueue
   readonly logPages: LogPages
+  readonly stalledReaders: StalledReaders
   readonly changes: ChangeWatcher
   readonly readIndex: ReadIndexBatcher
   readonly tokens: TokenAuthority

@@ -3,10 +3,12 @@
  * from one token. Beyond them it answers HIVE_BUSY with Retry-After.
  */
 import type { Socket } from 'node:net'
+import { Readable } from 'node:stream'
 import { API_LIMITS, errorOf, PATHS } from '@hivemind/api'
 import { HivemindError, isTokenActor, LIMITS, SharedLimit } from '@hivemind/base'
 import type { FastifyInstance } from 'fastify'
 import { type Caller, claimantOf } from '../auth/authentication.ts'
+import type { StalledReaders } from '../streams/stalled-readers.ts'
 
 /** What is in progress. */
 export interface Load extends Readonly<Record<keyof LoadLimits | 'connections', SharedLimit>> {
@@ -67,6 +69,20 @@ export function limitLoad (app: FastifyInstance, limits: LoadLimits, stopping: A
     if (stopping.aborted) reply.header('connection', 'close')
   })
   return load
+}
+
+/** Smaller answers fit into the buffers of a connection. */
+const LARGE_ANSWER_CHARACTERS = 256 * 1024
+
+/** Count the large answers to reads until their clients have taken them. A read can be repeated. */
+export function limitUnreadAnswers (app: FastifyInstance, stalledReaders: StalledReaders): void {
+  app.addHook('onSend', (request, reply, payload, done) => {
+    if (request.method !== 'GET' || typeof payload !== 'string' || payload.length < LARGE_ANSWER_CHARACTERS)
+      return done()
+    const bytes = Buffer.from(payload)
+    reply.header('content-length', bytes.length)
+    done(null, Readable.from(stalledReaders.slices(bytes, () => reply.raw.destroy()), { objectMode: false }))
+  })
 }
 
 /** Count a connection, until it closes, for the first token that uses it. @throws {HivemindError} HIVE_BUSY */

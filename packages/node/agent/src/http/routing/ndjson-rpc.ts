@@ -199,7 +199,7 @@ class RpcConnection {
     process.nextTick(() => {
       const whole = this.#unsent.join('')
       this.#unsent = []
-      if (!this.#socket.destroyed) this.#socket.write(whole)
+      if (!this.#socket.destroyed) this.#write(whole)
       for (const record of this.#unlogged.splice(0)) this.#accessLog.log(record, !this.#socket.destroyed)
       if (this.#socket.destroyed) return
       if (this.#ending) return this.endWhenIdle()
@@ -208,15 +208,22 @@ class RpcConnection {
       this.#socket.once('drain', () => this.#socket.resume())
     })
   }
+
+  /** Calls that were read before the client stalled are still answered, so their answers count against the limit. */
+  #write (text: string): void {
+    if (text.length + this.#socket.writableLength < UNREAD_BYTES_MAX) return void this.#socket.write(text)
+    const bytes = Buffer.from(text)
+    this.#socket.write(bytes, this.#options.service.stalledReaders.hold(bytes, () => this.cut()))
+  }
 }
 
 /** Whether a route has one answer, in JSON. */
 const hasOneAnswer = (name: RouteName): boolean => !TEXT_ROUTES.has(name) && !STREAM_ROUTES.has(name)
 
-/** @returns null for anything but an object, and for objects with a key that would change a prototype */
+/** @returns null for anything but an object */
 function parseRequest (text: string): RpcRequest | null {
   try {
-    const line: unknown = /__proto__|\\u/.test(text) ? JSON.parse(text, rejectPrototypeKey) : JSON.parse(text)
+    const line: unknown = JSON.parse(text)
     return typeof line === 'object' && line !== null ? line : null
   } catch {
     return null
@@ -230,7 +237,8 @@ function parseHead (text: string): RpcRequest | null {
 }
 
 /**
- * Refuse a line that parsing has changed silently: invalid UTF-8, duplicate keys, or numbers that lost digits.
+ * Refuse a line that parsing has changed silently: invalid UTF-8, duplicate keys, or numbers that lost digits. Also
+ * refuse a key that would change a prototype.
  *
  * @throws {HivemindError} HIVE_API_BAD_REQUEST
  */
@@ -238,6 +246,7 @@ function checkUnchanged (bytes: Buffer, text: string, line: RpcRequest): void {
   try {
     if (!isUtf8(bytes)) decodeText(bytes)
     checkParsed(line, text)
+    if (/__proto__|\\u/.test(text)) JSON.parse(text, rejectPrototypeKey)
   } catch (cause) {
     throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', (cause as Error).message))
   }

@@ -130,5 +130,5 @@ async function send (
   else reply.raw.once('close', closed)
   // nginx would otherwise keep the pieces until its buffer is full.
   reply.type(media).header('cache-control', 'no-store').header('x-accel-buffering', 'no')
-  return await reply.send(Readable.from(pieces(disconnected.signal), { objectMode: false }))
+  return await reply.send(Readable.from(pieces(disconnected.signal, () => reply.raw.destroy()), { objectMode: false }))
 }

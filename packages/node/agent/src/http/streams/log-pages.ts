@@ -19,6 +19,8 @@ export interface Page {
   readonly dropped: FollowProgress | null
   /** False if it marks an outcome as unknown, which this node may still learn. */
   readonly isFinal: boolean
+  /** Whether a limit has ended it, so that a later read would give no more. */
+  readonly isFull: boolean
 }
 
 /** What a follower has asked for. Without types, it gets every entry. */
@@ -27,8 +29,8 @@ const PLAIN: PageForm = { hasPositions: false, types: null }
 
 type Source = Pick<LocalNode, 'readLog'> & { readonly events: Pick<LocalNode['events'], 'markOf' | 'whenMarked'> }
 
-/** The number of rows that an export or a follower reads from disk at a time. */
-export const CHUNK_ROWS = 256
+/** What an export or a follower reads at a time, and so holds while its client does not read. */
+export const CHUNK = { rows: 256, bytesMax: 256 * 1024 } as const
 /** Limit of the cache, which serves followers that read the same page a little later. */
 const CACHED_BYTES_MAX = 4 * 1024 * 1024
 /** A filter can leave pages empty, so their number needs a limit too. */
@@ -52,7 +54,7 @@ export class LogPages {
   async from (first: number, end: number, form: PageForm = PLAIN): Promise<Page> {
     const key = `${first} ${form.hasPositions} ${form.types ?? ''}`
     const cached = this.#cached.get(key)
-    if (cached !== undefined && cached.next > Math.min(end, first + CHUNK_ROWS - 1)) return cached
+    if (cached !== undefined && (cached.isFull || cached.next > end)) return cached
     const inProgress = this.#reading.get(key)
     if (inProgress !== undefined) return await inProgress
     const reading = this.#read(first, end, form)
@@ -68,7 +70,7 @@ export class LogPages {
 
   async #read (first: number, end: number, { hasPositions, types }: PageForm): Promise<Page> {
     const { events } = this.#node
-    const rows = await this.#node.readLog(index(first), Math.min(CHUNK_ROWS, end - first + 1))
+    const rows = await this.#node.readLog(index(first), Math.min(CHUNK.rows, end - first + 1), CHUNK)
     const unmarked = rows.find(row => events.markOf(row.index) === 'unknown')
     if (unmarked !== undefined) await events.whenMarked(unmarked.index)
     let text = ''
@@ -80,7 +82,9 @@ export class LogPages {
       dropped = types === null || types.includes(row.type) ? null : { index: row.index, position }
       if (dropped === null) text += eventText('entry', row, row.position ?? row.index)
     }
-    return { bytes: Buffer.from(text), next: first + rows.length, dropped, isFinal: unmarked === undefined }
+    const next = first + rows.length
+    const isFull = next <= end || rows.length === CHUNK.rows
+    return { bytes: Buffer.from(text), next, dropped, isFinal: unmarked === undefined, isFull }
   }
 
   #cache (key: string, page: Page): void {

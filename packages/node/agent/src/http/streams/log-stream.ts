@@ -4,16 +4,23 @@ import { index as toIndex } from '@hivemind/base'
 import type { Events } from '../../events/event-reader.ts'
 import { metaOf, type StatusSource } from '../../status/status.ts'
 import type { LogPages, PageForm } from './log-pages.ts'
+import type { StalledReaders } from './stalled-readers.ts'
 import { AutoResetEvent, eventText, HEARTBEAT } from './streamed.ts'
 
 /** A reader may store each report of progress, so there are few. */
 const PROGRESS_MS = 1_000
 
 /** The first index, and the position before it if the reader has asked for positions and that entry exists. */
-export interface StreamStart { readonly next: number, readonly position?: string }
+export interface StreamStart {
+  readonly next: number
+  readonly position?: string
+  /** Whether the reader has named no start, and so gets only new entries. */
+  readonly isImplicit?: boolean
+}
 
 type Source = StatusSource & {
   readonly logPages: LogPages
+  readonly stalledReaders: StalledReaders
   readonly node: { readonly events: Pick<Events, 'positionAt'> }
 }
 
@@ -34,14 +41,17 @@ export class LogStream {
     this.#isStale = form.hasPositions ? null : false
   }
 
-  async * pieces (disconnected: AbortSignal): AsyncGenerator<string | Uint8Array, void, void> {
-    const { node, logPages } = this.#source
+  /** @param close - closes the connection. The client then resumes after the last whole event that it has got. */
+  async * pieces (disconnected: AbortSignal, close: () => void): AsyncGenerator<string | Uint8Array, void, void> {
+    const { node, logPages, stalledReaders } = this.#source
     const newEntries = new AutoResetEvent()
     const unsubscribe = node.onApplied(newEntries.set)
     disconnected.addEventListener('abort', newEntries.set)
     try {
-      yield eventText('start', this.#start, this.#start.position)
-      let { next } = this.#start
+      const { isImplicit, ...start } = this.#start
+      // Without an ID, a client that reconnects before its first entry would start at the new end of the log.
+      yield eventText('start', start, start.position ?? (isImplicit ? start.next - 1 : undefined))
+      let { next } = start
       let owesPosition = this.#form.hasPositions && this.#start.position === undefined
       while (!disconnected.aborted) {
         const notices = this.#changedStatus() + this.#dueProgress()
@@ -53,7 +63,7 @@ export class LogStream {
         }
         const page = next <= end ? await logPages.from(next, end, this.#form) : null
         if (page !== null && page.next > next) {
-          if (page.bytes.length > 0) yield page.bytes
+          for (const slice of stalledReaders.slices(page.bytes, close)) yield slice
           next = page.next
           this.#unreported = page.dropped
         } else if (!await newEntries.wait(this.#unreported === null ? API_TIMES.heartbeatMs : PROGRESS_MS)) {

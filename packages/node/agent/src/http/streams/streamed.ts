@@ -3,12 +3,15 @@
  * and an event on which a stream waits for new data. This file imports nothing, because the agent loads it at startup.
  */
 
-/** An answer in pieces of text or bytes. `disconnected` is aborted when the client disconnects or the server stops. */
+/** `disconnected` is aborted when the client disconnects or the server stops. `close` closes the connection at once. */
+type Pieces = (disconnected: AbortSignal, close?: () => void) => AsyncGenerator<string | Uint8Array, void, void>
+
+/** An answer in pieces of text or bytes. */
 export class Streamed {
   readonly media: string
-  readonly pieces: (disconnected: AbortSignal) => AsyncGenerator<string | Uint8Array, void, void>
+  readonly pieces: Pieces
 
-  constructor (media: string, pieces: (disconnected: AbortSignal) => AsyncGenerator<string | Uint8Array, void, void>) {
+  constructor (media: string, pieces: Pieces) {
     this.media = media
     this.pieces = pieces
   }

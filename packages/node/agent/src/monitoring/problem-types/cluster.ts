@@ -1,5 +1,6 @@
 /** The types of problems of the whole cluster, and of what it does not know. Pure. */
 import { defineProblem, hivemind, LIMITS, MORE_PROBLEMS, step } from '@hivemind/base'
+import { shortageText } from '@hivemind/kernel'
 
 export interface UnknownProblems {
   readonly node: string
@@ -79,6 +80,19 @@ export const CLUSTER_TYPES = {
       step(`Let ${someNames(others)} reach ${voter} at ${addresses[0] ?? 'its address'}: check the firewalls and ` +
         'routes in both directions.'),
       step(`If ${voter} is behind NAT, move its vote: `, hivemind`cp replace ${voter} NEW`)
+    ]
+  }),
+
+  'events-refused': defineProblem({
+    about: ['cluster'], reporter: 'voter', severity: 'critical', afterMs: 0,
+    meaning: 'No majority of the voters has enough disk space, so the log [keeps the rest for admins]' +
+      '(../how-to/disk-space.md#the-voters-are-nearly-full).',
+    advice: 'Free some space on the named voters, or enlarge their disks.',
+    cause: ({ voters }: { voters: readonly string[] }) =>
+      `${shortageText(voters)}, so the cluster refuses events, and resources and keys from nodes that do not vote`,
+    remedy: ({ voters }) => [
+      step(`Free some space on the disk of the data directory of ${someNames(voters)}, or enlarge that disk.`),
+      step('If a producer has filled the log, stop it first. To find it: ', hivemind`log tail`)
     ]
   }),
 

@@ -16,6 +16,18 @@ export const NODE_TYPES = {
       [step(`Repair the network between ${node} and the voters.`), step('Until then, make changes on another node')]
   }),
 
+  'snapshot-fails': defineProblem({
+    about: ['node'], reporter: 'own-node', severity: 'critical', afterMs: 0,
+    meaning: 'The state of the cluster cannot be saved, for example because it exceeds 1 GiB. Nothing is lost, but ' +
+      'backups fail, the log is not compacted, and each start of the agent takes longer.',
+    advice: "Read the reason in the agent's log, and remove resources that are not needed.",
+    cause: ({ node }: { node: string }) => `${node} cannot save the state of the cluster as a snapshot`,
+    remedy: ({ node }) => [
+      step(`The log of the agent on ${node} has the reason.`),
+      step('If the state is too large, remove resources that are not needed: ', hivemind`resource list`)
+    ]
+  }),
+
   'disk-rolled-back': defineProblem({
     about: ['node'], reporter: 'own-node', severity: 'critical', afterMs: 0,
     meaning: 'The node started from an older copy of its disk, so the named volumes and guests may have lost ' +

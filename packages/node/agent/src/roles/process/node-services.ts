@@ -48,8 +48,8 @@ export interface NodeServices {
    * member's grant; null if the leader does not tell.
    */
   readonly silentMs: (member: NodeId, timeoutMs: number) => Promise<number | null>
-  readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>, readonly db: Pick<Db, 'eventsByType'> }
-  readonly events: Pick<Events, 'check' | 'positionAt' | 'first' | 'read'>
+  readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>, readonly db: Pick<Db, 'latestEvents'> }
+  readonly events: Pick<Events, 'check' | 'positionAt' | 'first' | 'read' | 'markOf'>
   /** How many entries the log of this node keeps. */
   readonly retainEntries: number
   /** The last entry that `events` can read. */

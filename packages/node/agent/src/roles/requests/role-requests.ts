@@ -4,16 +4,16 @@
  */
 
 import { writeFile } from 'node:fs/promises'
-import { HivemindError, type Index, nodeId, index as toIndex } from '@hivemind/base'
-import { claimsOf, errorFromCode, eventIn, nameKey, type Role } from '@hivemind/control'
+import { HivemindError, nodeId } from '@hivemind/base'
+import { claimsOf, errorFromCode, nameKey, type Role } from '@hivemind/control'
 import {
-  ADDRESSES_REQUEST, BACKUP_REQUESTS, EVENTS_REQUEST, eventsRequest, type FromAgent, type FromRole, type Origin,
-  PROBLEMS_REQUEST, type ResourceQuery, type ResourceRow, type RoleEvent, SILENCE_REQUEST, silenceRequest
+  ADDRESSES_REQUEST, BACKUP_REQUESTS, EVENTS_REQUEST, type FromAgent, type FromRole, type Origin,
+  PROBLEMS_REQUEST, type ResourceQuery, type ResourceRow, SILENCE_REQUEST, silenceRequest
 } from '@hivemind/role/protocol'
-import { decodeEnvelope } from '@hivemind/wire'
 import { errorOf } from '../../errors.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { resourceRow } from '../process/state-updates.ts'
+import { eventHistory } from './event-history.ts'
 
 /** Who sends a request, and for whom. */
 export interface RoleCaller extends Origin { readonly role: Role, readonly fence: number }
@@ -59,7 +59,7 @@ export class RoleRequests {
 /** The handlers of `context.resources`, `history`, `addresses` and `problems`. Standby processes get only these. */
 export const readRequests = (node: NodeServices): Readonly<Record<string, RoleRequestHandler>> => ({
   resource: resourceRequests(node),
-  ...eventRequests(node),
+  [EVENTS_REQUEST]: async (caller, input) => await eventHistory(node, caller, input),
   [ADDRESSES_REQUEST]: () => node.control().members.get(node.self.id)?.addresses ?? [],
   [PROBLEMS_REQUEST]: async () => await node.problems()
 })
@@ -93,39 +93,6 @@ const resourceRequests = ({ control, catchUp }: NodeServices): RoleRequestHandle
     const message = `role ${role} reads a resource of kind ${wanted}, and declares ${readable.join(', ') || 'none'}`
     throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', message))
   }
-
-/** Indexes that are read at once, to find the last ones. */
-const INDEXES_READ = 10_000
-const ENTRY_BYTES = 1
-
-/** The handler of `context.history`, which reads the events of a role back from the log. */
-const eventRequests = (
-  { storage: { wal, db } }: NodeServices
-): Readonly<Record<string, RoleRequestHandler>> => ({
-  async [EVENTS_REQUEST] ({ role: { id: role, proposes: { events } } }, input): Promise<readonly RoleEvent[]> {
-    const { event, limit } = eventsRequest.parse(input)
-    if (!events.includes(event) && !events.includes('*')) {
-      const message = `role ${role} reads event ${event}, and declares ${events.join(', ') || 'none'}`
-      throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', message))
-    }
-    let last: readonly Index[] = []
-    for (let from = wal.first(); ;) {
-      const found = await db.eventsByType(event, from, INDEXES_READ)
-      last = [...last, ...found].slice(-limit)
-      if (found.length < INDEXES_READ) break
-      from = toIndex((found.at(-1) ?? from) + 1)
-    }
-    const read: RoleEvent[] = []
-    for (const at of last) {
-      const [entry] = await wal.read(at, at, ENTRY_BYTES)
-      const envelope = entry === undefined ? null : decodeEnvelope(entry.payload)
-      const written = envelope === null ? null : eventIn(envelope)
-      if (envelope !== null && written !== null)
-        read.push({ index: at, at: envelope.at, payload: written.payload })
-    }
-    return read
-  }
-})
 
 /** Time limit for the applied state to reach the disk. */
 const DURABLE_MS = 30_000

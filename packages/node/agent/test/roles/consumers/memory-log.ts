@@ -56,6 +56,8 @@ export class MemoryLog {
 
   async positionAt (at: Index): Promise<string> { return placeAt(at).position }
 
+  markOf (): null { return null }
+
   async check (position: string): Promise<Index> {
     const place = readPosition(position)
     if (place !== null && place.index <= this.applied.value) return place.index

@@ -99,7 +99,7 @@ export const routes = {
       'session and sequence must be used together'
     ),
     response: list('AppendResultList', appendResult),
-    errors: [...LEADER_ERRORS, 'HIVE_API_TOO_LARGE']
+    errors: [...LEADER_ERRORS, 'HIVE_API_TOO_LARGE', 'HIVE_LOW_SPACE']
   },
 
   'log-read': {

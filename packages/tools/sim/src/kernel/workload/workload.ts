@@ -35,6 +35,7 @@ function drawLimits (chance: RandomSource): Limits {
   const limits = {
     snapshotPauseTicks: 0,
     snapshotEveryEntries: between(chance, 10, 40), logTrailingEntries: between(chance, 0, 10),
+    eventWindowEntries: pick(chance, [LIMITS.eventWindowEntries, between(chance, 1, 3)]),
     appendEntriesMax: pick(chance, [LIMITS.appendEntriesMax, between(chance, 1, 5)]),
     sessionAnswersMax: pick(chance, [LIMITS.sessionAnswersMax, between(chance, 3, 8)])
   }

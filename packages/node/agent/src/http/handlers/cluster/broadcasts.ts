@@ -6,7 +6,7 @@ import { type HandlersOf, one, type Service } from '../../call/call.ts'
 import { AutoResetEvent, eventText, HEARTBEAT, Streamed } from '../../streams/streamed.ts'
 
 /** Broadcasts that wait for a slow client. Further ones are lost. */
-const WAITING_MAX = 1_000
+const WAITING_MAX = { count: 1_000, characters: 1024 * 1024 } as const
 
 export const handlers: HandlersOf<'broadcasts'> = {
   async 'broadcast-send' (call) {
@@ -25,9 +25,14 @@ async function * events (
 ): AsyncGenerator<string, void, void> {
   const arrived = new AutoResetEvent()
   const waiting: string[] = []
+  let characters = 0
   const stopListening = node.broadcasts.listen(broadcast => {
-    if (broadcast.topic !== topic || waiting.length >= WAITING_MAX) return
-    waiting.push(eventText('broadcast', shown(broadcast, node.now())))
+    if (broadcast.topic !== topic) return
+    if (waiting.length === 0) characters = 0
+    if (waiting.length >= WAITING_MAX.count || characters >= WAITING_MAX.characters) return
+    const text = eventText('broadcast', shown(broadcast, node.now()))
+    waiting.push(text)
+    characters += text.length
     arrived.set()
   })
   disconnected.addEventListener('abort', arrived.set)

@@ -7,13 +7,15 @@ import { HivemindError, type Index, index } from '@hivemind/base'
 import type { ProposeResult } from '@hivemind/kernel'
 import { markedRowOf, rowOf } from '../../../history/log-rows.ts'
 import { readPosition } from '../../../history/position.ts'
+import { READ_BYTES_MAX } from '../../../history/row-reader.ts'
+import type { Matches } from '../../../history/search-index.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
 import { problemOf } from '../../../status/problem-details.ts'
 import { metaOf } from '../../../status/status.ts'
 import { type AnyCall, accepts, type Call, type HandlersOf, list } from '../../call/call.ts'
 import { proposeEvents } from '../../call/repeated-events.ts'
-import { catchUp, draft } from '../../call/write-commands.ts'
-import { CHUNK_ROWS } from '../../streams/log-pages.ts'
+import { catchUp, draft, waitForApplied } from '../../call/write-commands.ts'
+import { CHUNK } from '../../streams/log-pages.ts'
 import { LogStream, type StreamStart } from '../../streams/log-stream.ts'
 import { Streamed } from '../../streams/streamed.ts'
 
@@ -29,18 +31,11 @@ const IDS_MAX = 30
 
 export const handlers: HandlersOf<'log'> = {
   async 'log-append' (call) {
-    const { events, session = '', sequence = 0, reason } = call.body
+    const { events } = call.body
     // All events are checked before the first is proposed, so a refused request has changed nothing.
-    for (const { type, payload } of events) checkEvent(type, payload)
-    const drafts = events.map(({ type, payload }, at) =>
-      draft(
-        call,
-        'event-appended',
-        { event: type, payload },
-        { reason, session, sequence: session === '' ? 0 : sequence + at }
-      )
-    )
-    const results = await proposeEvents(call, drafts)
+    const bytes = events.reduce((sum, { type, payload }) => sum + checkEvent(type, payload), 0)
+    const results = await call.appends.run({ events: events.length, bytes }, call.deadlineMs, (deadlineMs, release) =>
+      appendEvents(deadlineMs === call.deadlineMs ? call : { ...call, deadlineMs }, release))
     const items = results.map(result => resultOf(result, call.request.id))
     return { apiVersion: API_VERSION, kind: 'AppendResultList', items, meta: metaOf(call, 'linearizable') }
   },
@@ -67,7 +62,7 @@ export const handlers: HandlersOf<'log'> = {
     const hasPositions = query.positions === 'true' || query.after !== undefined || typeof last === 'string'
     const form = { hasPositions, types: query.type?.split(',') ?? null }
     const stream = new LogStream(call, form, await startOf(call, last, hasPositions))
-    return new Streamed('text/event-stream', disconnected => stream.pieces(disconnected))
+    return new Streamed('text/event-stream', (disconnected, close = () => {}) => stream.pieces(disconnected, close))
   },
 
   async 'log-search' (call) {
@@ -79,19 +74,9 @@ export const handlers: HandlersOf<'log'> = {
     const lateMs = performance.now() + Math.min(PAGE_MS, deadlineMs / 4)
     const isLate = (): boolean => performance.now() > lateMs
     const { found, next } = await node.searchLog({ actor, object, ids, from, through, end, limit, isLate })
-    const items = []
-    const removed = new Map<unknown, string>(node.view().tombstones.map(({ id, name }) => [id, name]))
-    for (const { index, resource } of found) {
-      const named = resource?.name
-        ? { object: resource.kind ? `${resource.kind}/${resource.name}` : resource.name }
-        : {}
-      for (const row of (await node.readLog(index, 1)).map(one => markedRowOf(one, node.events))) {
-        const member = removed.get(Object(row.payload).member)
-        items.push({ ...row, ...named, ...member !== undefined && { member } })
-      }
-    }
+    const { items, omitted } = await readMatches(node, found)
     const learned = [...ids].filter(id => !present.includes(id)).slice(-IDS_MAX)
-    return { ...list(call, 'LogMatchList', items), page: { next, ids: learned.join() } }
+    return { ...list(call, 'LogMatchList', items), page: { next: omitted ?? next, ids: learned.join() } }
   },
 
   async 'log-show' (call) {
@@ -105,6 +90,32 @@ export const handlers: HandlersOf<'log'> = {
     }
     const item = markedRowOf(stored, call.node.events)
     return { apiVersion: API_VERSION, kind: 'LogRow', item, meta: metaOf(call, consistency) }
+  }
+}
+
+/**
+ * @param release - called once this node has applied the events, so that a node that falls behind slows its producers
+ */
+async function appendEvents (call: Call<'log-append'>, release: () => void): Promise<readonly ProposeResult[]> {
+  const { events, session = '', sequence = 0, reason } = call.body
+  let last = 0
+  try {
+    const results = await proposeEvents(
+      call,
+      events.map(({ type, payload }, at) =>
+        draft(
+          call,
+          'event-appended',
+          { event: type, payload },
+          { reason, session, sequence: session === '' ? 0 : sequence + at }
+        )
+      )
+    )
+    last = results.findLast(result => result.type === 'applied')?.index ?? 0
+    return results
+  } finally {
+    if (last <= call.node.readableIndex()) release()
+    else void waitForApplied(call, last).then(release)
   }
 }
 
@@ -122,18 +133,41 @@ async function readRows (
   type: string | undefined
 ): Promise<{ rows: LogRow[], next: number }> {
   const rows: LogRow[] = []
-  let next = from
+  let [next, bytes] = [from, 0]
   const reads = type === undefined ? 1 : READS_MAX
   for (let read = 0; read < reads && next <= end && rows.length < limit; read++) {
     const wanted = type === undefined ? limit : FILTER_READ_ROWS
     for (const stored of await node.readLog(index(next), Math.min(wanted, end - next + 1))) {
-      if (rows.length === limit) break
+      if (rows.length === limit || bytes >= READ_BYTES_MAX) return { rows, next }
       const row = markedRowOf(stored, node.events)
-      if (type === undefined || row.type === type) rows.push(row)
+      if (type === undefined || row.type === type) {
+        rows.push(row)
+        bytes += stored.bytes
+      }
       next = stored.index + 1
     }
   }
   return { rows, next }
+}
+
+/** @returns the rows of a search, and the index of the first match that does not fit into the page any more */
+async function readMatches (
+  node: LocalNode, found: Matches['found']
+): Promise<{ items: Array<LogRow & { object?: string, member?: string }>, omitted: Index | null }> {
+  const removed = new Map<unknown, string>(node.view().tombstones.map(({ id, name }) => [id, name]))
+  const items = []
+  let bytes = 0
+  for (const { index, resource } of found) {
+    if (bytes >= READ_BYTES_MAX) return { items, omitted: index }
+    const named = resource?.name ? { object: resource.kind ? `${resource.kind}/${resource.name}` : resource.name } : {}
+    for (const stored of await node.readLog(index, 1)) {
+      const row = markedRowOf(stored, node.events)
+      const member = removed.get(Object(row.payload).member)
+      items.push({ ...row, ...named, ...member !== undefined && { member } })
+      bytes += stored.bytes
+    }
+  }
+  return { items, omitted: null }
 }
 
 /** All rows that are applied now, as NDJSON. They have no marks, so that the exports of all nodes are equal. */
@@ -143,14 +177,20 @@ function exportRows ({ node }: Call<'log-read'>, given: number | undefined): Str
   const end = node.readableIndex()
   return new Streamed('application/x-ndjson', async function * (disconnected) {
     for (let next = from; next <= end && !disconnected.aborted;) {
-      const rows = await node.readLog(index(next), Math.min(CHUNK_ROWS, end - next + 1), 'disk')
-      if (rows.length === 0) throw new Error(`the log ends before entry ${next}, although ${end} was applied`)
-      yield rows.map(row => `${JSON.stringify(rowOf(row))}\n`).join('')
-      next += rows.length
+      const { bytes, count } = await exportPage(node, next, end)
+      yield bytes
+      next += count
     }
     // The client must be able to tell an incomplete export from a complete one.
     if (disconnected.aborted) throw new Error('the export was interrupted')
   })
+}
+
+/** Only the bytes outlive this call, so a stalled export does not hold the decoded rows as well. */
+async function exportPage (node: LocalNode, from: number, end: number): Promise<{ bytes: Buffer, count: number }> {
+  const rows = await node.readLog(index(from), Math.min(CHUNK.rows, end - from + 1), { ...CHUNK, fromDisk: true })
+  if (rows.length === 0) throw new Error(`the log ends before entry ${from}, although ${end} was applied`)
+  return { bytes: Buffer.from(rows.map(row => `${JSON.stringify(rowOf(row))}\n`).join('')), count: rows.length }
 }
 
 /** Catch up with the log unless a stale read was requested. */
@@ -199,7 +239,7 @@ async function startOf (
   const next = checkKept(node, last === undefined ? query.from ?? node.readableIndex() + 1 : last + 1)
   const before = index(next - 1)
   if (before > node.readableIndex()) await checkBeyondEnd(call, before, last !== undefined)
-  if (!hasPositions || before > node.readableIndex()) return { next }
+  if (!hasPositions || before > node.readableIndex()) return { next, isImplicit: (last ?? query.from) === undefined }
   return { next, position: await node.events.positionAt(before) }
 }
 

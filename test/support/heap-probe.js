@@ -1,5 +1,5 @@
 /**
- * Loaded into the agents of a soak and their roles. For each connection to its socket, it collects all garbage and
+ * Loaded into agents and their roles. For each connection to its socket, it collects all garbage and
  * answers with the size of the heap. It is JavaScript, because the removal of types would add to what it measures.
  */
 import childProcess from 'node:child_process'
@@ -37,7 +37,9 @@ async function collect () {
 async function answer (socket) {
   socket.on('error', () => {})
   await collect()
-  socket.end(JSON.stringify({ retainedBytes: await collect(), residentBytes: getHeapStatistics().total_physical_size }))
+  const retainedBytes = await collect()
+  const { total_physical_size: residentBytes } = getHeapStatistics()
+  socket.end(JSON.stringify({ retainedBytes, residentBytes, bufferBytes: process.memoryUsage().external }))
 }
 
 if (isMainThread) {

@@ -1,15 +1,17 @@
-/** Asks the agents of a soak and their roles what their heaps retain, through the sockets of `heap-probe.js`. */
+/** Asks agents and their roles what their heaps retain, through the sockets of `heap-probe.js`. */
 import { chmodSync, copyFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
-import type { Cleanup } from '../../../test/support/cleanup.ts'
+import type { Cleanup } from './cleanup.ts'
 
 export interface Heap {
   /** The objects that are left after a collection. */
   readonly retainedBytes: number
+  /** The buffers outside of the heap that are left after a collection. */
+  readonly bufferBytes: number
   /** The memory that V8 holds for the heap, with its free space. */
   readonly residentBytes: number
 }

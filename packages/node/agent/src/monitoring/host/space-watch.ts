@@ -1,0 +1,46 @@
+/**
+ * Tells the leader when the disk of the log is nearly full (kernel/src/consensus/disk-space.ts). Events can fill a disk
+ * within seconds, so the space is read each time that the log has taken some, and not only by the monitor's timer.
+ */
+import { statfs } from 'node:fs/promises'
+import { spaceFact } from '@hivemind/kernel'
+import type { Wal } from '@hivemind/wal'
+import type { AgentContext } from '../../runtime/runtime.ts'
+
+/** The log allocates whole segments, and only while another one would fit. Both figures are several segments. */
+const RESERVE = { bytesMax: 128 * 1024 * 1024, share: 1 / 4 } as const
+const RESERVE_INODES = 64
+
+type Space = Readonly<Record<'bavail' | 'bsize' | 'blocks' | 'ffree' | 'files', number>>
+
+/** Pure. A file system without a fixed number of blocks or inodes reports none. */
+export const isNearlyFull = ({ bavail, bsize, blocks, ffree, files }: Space): boolean =>
+  bavail * bsize < Math.min(RESERVE.bytesMax, RESERVE.share * blocks * bsize) || (files > 0 && ffree < RESERVE_INODES)
+
+interface SpaceWatchOptions extends Pick<AgentContext, 'kernel' | 'runtime' | 'dataDirectory'> {
+  readonly wal: Pick<Wal, 'full' | 'sizeBytes'>
+}
+
+export class SpaceWatch {
+  readonly #options: SpaceWatchOptions
+  /** The size of the log at the last reading. */
+  #logBytes = 0
+  #isReading = false
+
+  constructor (options: SpaceWatchOptions) { this.#options = options }
+
+  /** Call it after entries were applied. */
+  checkIfGrown (): void { if (this.#options.wal.sizeBytes() !== this.#logBytes) void this.check() }
+
+  /** Never rejects: the host watch reports a directory that cannot be read. */
+  async check (): Promise<void> {
+    if (this.#isReading) return
+    const { kernel, runtime, wal, dataDirectory } = this.#options
+    this.#isReading = true
+    this.#logBytes = wal.sizeBytes()
+    const isLow = await statfs(dataDirectory).then(isNearlyFull, () => false)
+    this.#isReading = false
+    // A quota does not show in the figures of the file system.
+    if (kernel.phase === 'member') runtime.feed({ type: 'publish', facts: [spaceFact(isLow || wal.full() !== null)] })
+  }
+}
