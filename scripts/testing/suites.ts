@@ -111,7 +111,7 @@ export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)
 /** Files and folders. The upgrade from the previous release also restores a backup and promotes a standby. */
 export const ALWAYS_IN_GATE: readonly string[] = [
   'test/security/', ...inPackage('sim', 'simulations'), ...scenarios(`
-    upgrade/data-directories upgrade/previous-release
+    upgrade/data-directories upgrade/previous-release limits/stored-json limits/low-space
     faults/failing-sync faults/frozen-disk faults/full-disk faults/full-disk-restart faults/full-disk-roles
     faults/partitions faults/power-cut faults/role-holders faults/stopped-leader faults/stuck-disk faults/wrong-clock
     faults/mixed faults/calendar faults/consumers

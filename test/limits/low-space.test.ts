@@ -1,0 +1,70 @@
+/**
+ * Goal: events cannot use up the space that an admin needs to stop them.
+ * Method: the voters have small disks, and a plain node appends large events until they are refused. Needs root.
+ *
+ * Roles: host.
+ */
+import { join } from 'node:path'
+import type { HivemindError } from '@hivemind/base'
+import t, { type Test } from 'tap'
+import { Image, imagesUnavailable } from '../faults/disk-image.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { type Agent, expectOk, Fleet, until } from '../support/fleet.ts'
+
+const MIB = 1024 * 1024
+const skip = imagesUnavailable('ext4')
+
+/** Another file takes all but 70 MiB of each voter's disk, and can be deleted. */
+async function startCluster (t: Test, voters: number) {
+  const cleanup = new Cleanup()
+  const disks = new Map([...'abc'.slice(0, voters)].map(name => [name, new Image(cleanup, 'ext4', 160)]))
+  const deletions = [...disks.values()].map(disk => disk.fill(70 * MIB))
+  const fleet = new Fleet({}, name => disks.has(name) ? { dataDir: join(disks.get(name)!.path, name) } : {})
+  t.teardown(async () => {
+    await fleet.stop()
+    cleanup.run()
+  })
+  await fleet.voters(voters)
+  return { fleet, plain: await fleet.join('p', 'a'), disks: [...disks.values()], deletions }
+}
+
+/** @returns how many events were acknowledged, and the errors of the producers */
+async function flood ({ client }: Agent): Promise<{ count: number, codes: string[] }> {
+  let count = 0
+  const codes = await Promise.all(Array.from({ length: 8 }, async () => {
+    try {
+      for (;; count++) await client.log.append({ type: 'flood', payload: 'x'.repeat(500_000) }, { deadlineMs: 60_000 })
+    } catch (error) { return (error as HivemindError).code }
+  }))
+  return { count, codes: [...new Set(codes)] }
+}
+
+for (const voters of [1, 3]) {
+  t.test(`with ${voters} full voters, events are refused and admins still write`, { skip }, async t => {
+    const { fleet, plain, disks, deletions } = await startCluster(t, voters)
+    const type = (node: string, line: string) => fleet.run(node, [...line.split(' '), '--timeout', '60s'])
+    expectOk(await type('a', 'access-token create producer --permission operator'))
+    const { count, codes } = await flood(plain)
+    t.strictSame(codes, ['HIVE_LOW_SPACE'])
+    t.ok(count > 20, `${count} events were accepted`)
+
+    t.match((await type('a', 'log append --type flood 1')).stderr, /voters? [abc].* nearly full.*Free some space/s)
+    t.match((await type('p', 'resource create note mine')).stderr, /HIVE_LOW_SPACE/)
+    expectOk(await type('a', 'access-token revoke producer'))
+    expectOk(await type('a', 'resource create note admins'))
+    expectOk(await type('a', 'role enable host'))
+    t.match((await type('p', 'problems')).stdout, /nearly full, so the cluster refuses events/)
+
+    // A start gives some space back, which must not be enough by chance.
+    for (const disk of disks) disk.fill(25 * MIB)
+    await fleet.kill('a')
+    await fleet.start('a')
+    await fleet.leader()
+    t.match((await type('a', 'log append --type flood 1')).stderr, /HIVE_LOW_SPACE/, 'also after a restart')
+    t.equal((await fleet.agent('a').client.call('state-export')).item.state['eventCount'], count)
+
+    for (const deleteFile of deletions.slice(0, 2)) deleteFile()
+    await until('the end of the problem', async () => !/refuses events/.test((await type('p', 'problems')).stdout))
+    await until('an append', async () => (await type('p', 'log append --type flood 1')).code === 0)
+  })
+}
