@@ -31,7 +31,7 @@ const OTHERS: ReadonlyArray<readonly [Right | undefined, readonly string[]]> = [
   [{ needs: 'admin' }, ['access-token create', 'access-token revoke', 'person add', 'person link', 'person remove']],
   [{ needs: 'viewer' }, [
     'status', 'doctor', 'cp peers', 'upgrade status', 'role doctor', 'role logs', 'process logs', 'log search',
-    'access-token list', 'service list', 'dns check', 'task wait'
+    'log tail', 'access-token list', 'service list', 'dns check', 'task wait'
   ]],
   [ofRoute('problem-list'), ['problems']],
   [ofRoute('debug-set'), ['debug log-level', 'debug trace']],

@@ -60,6 +60,8 @@ export interface PendingRequest {
   sentAt: Ticks
   /** Whether a leader may have received it, so that its outcome can be unknown. */
   sent: boolean
+  /** Whether it was sent again, so that the refusal of one copy says nothing about the other. */
+  resent: boolean
 }
 
 /** A propose request whose entries are in the leader's log, but not all applied. */

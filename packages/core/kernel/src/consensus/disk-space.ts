@@ -34,14 +34,17 @@ export function votersShortOfSpace (kernel: Kernel): readonly string[] {
 }
 
 /** What a node that does not vote can write any number of times. Removals are limited by what exists. */
-const REGISTRY_WRITES: ReadonlySet<string> = new Set(['resource-created', 'resource-changed', 'key-claimed'])
+const REPEATABLE: ReadonlySet<string> = new Set(['resource-created', 'resource-changed', 'key-claimed', 'member-drained'])
+/** Its other writes are far smaller, unless a modified agent has padded them. */
+const REPORT_CHARACTERS_MAX = 8 * 1024
 
 /** @param draft - it may be malformed */
 function needsSpace (control: Control, isVoter: boolean, { type, body }: Draft): boolean {
   const { role = '', fact } = Object(body) as Partial<EntryBodies['role-wrote']>
   if (type === 'role-wrote' && isShippedRole(control.roles.get(role))) return false
   const written = type === 'role-wrote' ? fact?.type ?? '' : type
-  return written === 'event-appended' || (!isVoter && REGISTRY_WRITES.has(written))
+  if (written === 'event-appended') return true
+  return !isVoter && (REPEATABLE.has(written) || (JSON.stringify(body)?.length ?? 0) > REPORT_CHARACTERS_MAX)
 }
 
 /** Why the leader refuses a whole request; null if it has the space. What is in the log already is never refused. */

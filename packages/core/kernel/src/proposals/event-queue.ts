@@ -3,7 +3,7 @@
  * and the others wait here in the order of their arrival. All other requests pass them, so leases and the writes of
  * admins wait for one window at most, and no voter gets more work at once than it can do between two heartbeats.
  *
- * Pure. Each agent also limits what it sends (agent/src/http/call/append-queue.ts), so this queue fills only when many
+ * Pure. Each agent also limits what it sends (agent/src/events/append-queue.ts), so this queue fills only when many
  * nodes append at once.
  */
 import { type ErrorDetails, LIMITS } from '@hivemind/base'

@@ -38,7 +38,7 @@ export function submitRequest (
     owner,
     request: error === null ? withActors(kernel, kernel.self, withSessions(kernel, request)) : request,
     deadlineAt: ticks(kernel.tick + Math.min(deadlineTicks, DEADLINE_TICKS_MAX)),
-    sentTo: null, sentAt: kernel.tick, sent: false
+    sentTo: null, sentAt: kernel.tick, sent: false, resent: false
   }
   if (error !== null) return endRequest(kernel, pending, { type: 'refused', error }, effects)
   kernel.pendingRequests.set(pending.id, pending)
@@ -91,6 +91,7 @@ function sendToLeader (kernel: Kernel, pending: PendingRequest, effects: Effects
   if (leader === null || (leader !== kernel.self && !kernel.open.has(leader))) return
   pending.sentTo = leader
   pending.sentAt = kernel.tick
+  pending.resent = pending.sent
   pending.sent = true
   const { id, request, deadlineAt } = pending
   if (leader === kernel.self)

@@ -95,3 +95,21 @@ t.test('a cluster that has lost its quorum names the full disks', async t => {
   t.match(degradedReason(cluster.at('c').kernel), /; the disks of voters a, b are nearly full$/)
   t.match(cluster.answers.get(id), { error: { code: 'HIVE_DEGRADED', hint: /^Free some space/ } })
 })
+
+t.test('a node that does not vote cannot use the space with drains, or with padded reports', async t => {
+  const cluster = new Writers()
+  cluster.write('m', one('resource-created', note('old')))
+  report(cluster, 'abc')
+  t.equal(cluster.write('m', one('member-drained', { member: 'm', draining: true })), 'HIVE_LOW_SPACE')
+  t.equal(cluster.write('m', one('resource-removed', { id: 'old', from: 1, pad: 'x'.repeat(9_000) })), 'HIVE_LOW_SPACE')
+})
+
+t.test('the refusal of a request that an earlier leader has got does not say that nothing was written', async t => {
+  const cluster = new Writers()
+  const id = cluster.send('m', events(1))
+  cluster.deliverRequests()
+  cluster.crash(cluster.at('a'))
+  report(cluster, 'bc')
+  cluster.run(200)
+  t.match(cluster.answers.get(id), { error: { code: 'HIVE_LOW_SPACE', changed: 'unknown' } })
+})

@@ -17,18 +17,25 @@ import { yieldToListener } from './yield-to-listener.ts'
 
 interface Waiting {
   readonly source: string
-  /** Where it waits for its turn, once it has sent something. */
-  readonly queue: FairQueue<Waiting>
+  readonly group: Group
   readonly acceptedAt: number
   readonly resolve: (mayBegin: boolean) => void
 }
 
+/** The connections from the addresses of members, or those from other addresses. */
+interface Group {
+  /** All whose handshake has not begun, including silent ones. */
+  readonly waiting: FairQueue<Waiting>
+  /** Those that have sent something, and wait for their turn. */
+  readonly ready: FairQueue<Waiting>
+}
+
+const newGroup = (): Group => ({ waiting: new FairQueue(), ready: new FairQueue() })
+
 export class HandshakeQueue {
   readonly #isMemberHost: (host: string) => boolean
-  /** All connections whose handshake has not begun, including silent ones. */
-  readonly #waiting = new FairQueue<Waiting>()
-  readonly #ofMembers = new FairQueue<Waiting>()
-  readonly #ofOthers = new FairQueue<Waiting>()
+  readonly #members = newGroup()
+  readonly #others = newGroup()
   #isMembersTurn = true
   #isBeginning = false
 
@@ -39,9 +46,9 @@ export class HandshakeQueue {
   async wait (connection: MultiaddrConnection): Promise<boolean> {
     const host = canonicalIp(connection.remoteAddr.getComponents()[0]?.value ?? '')
     // A member's address is a source of its own, because strangers may live in the same IPv6 network.
-    const [source, queue] = this.#isMemberHost(host) ? [host, this.#ofMembers] : [sourceOf(host), this.#ofOthers]
+    const [source, group] = this.#isMemberHost(host) ? [host, this.#members] : [sourceOf(host), this.#others]
     const { promise, resolve } = Promise.withResolvers<boolean>()
-    const waiting: Waiting = { source, queue, acceptedAt: performance.now(), resolve }
+    const waiting: Waiting = { source, group, acceptedAt: performance.now(), resolve }
     const { maxReadBufferLength } = connection
     const onFirstBytes = ({ data }: StreamMessageEvent): void => {
       connection.removeEventListener('message', onFirstBytes)
@@ -51,22 +58,30 @@ export class HandshakeQueue {
     connection.maxReadBufferLength = NET_LIMITS.waitingBytesMax
     connection.addEventListener('message', onFirstBytes)
     connection.addEventListener('close', () => this.#end(waiting, false))
-    this.#waiting.add(waiting, source)
-    if (this.#waiting.size > NET_LIMITS.waitingMax) this.#end(this.#waiting.nextToEvict() ?? waiting, false)
+    group.waiting.add(waiting, source)
+    this.#enforceLimit()
     const mayBegin = await promise
     connection.maxReadBufferLength = maxReadBufferLength
     return mayBegin
   }
 
+  /** The larger group loses a connection, so each keeps half of the places however many sources the other has. */
+  #enforceLimit (): void {
+    const [members, others] = [this.#members.waiting, this.#others.waiting]
+    if (members.size + others.size <= NET_LIMITS.waitingMax) return
+    const evicted = (members.size > others.size ? members : others).nextToEvict()
+    if (evicted !== undefined) this.#end(evicted, false)
+  }
+
   #enqueue (waiting: Waiting): void {
-    if (!this.#waiting.has(waiting)) return
-    waiting.queue.add(waiting, waiting.source)
+    if (!waiting.group.waiting.has(waiting)) return
+    waiting.group.ready.add(waiting, waiting.source)
     if (!this.#isBeginning) void this.#beginAll()
   }
 
   async #beginAll (): Promise<void> {
     this.#isBeginning = true
-    while (this.#ofMembers.size + this.#ofOthers.size > 0) {
+    while (this.#members.ready.size + this.#others.ready.size > 0) {
       this.#beginNext()
       await Promise.all([delay(NET_LIMITS.handshakeIntervalMs), yieldToListener()])
     }
@@ -75,7 +90,8 @@ export class HandshakeQueue {
 
   /** Begin one handshake. On the way, close the connections whose clients would give up in the middle of theirs. */
   #beginNext (): void {
-    const [first, second] = this.#isMembersTurn ? [this.#ofMembers, this.#ofOthers] : [this.#ofOthers, this.#ofMembers]
+    const [members, others] = [this.#members.ready, this.#others.ready]
+    const [first, second] = this.#isMembersTurn ? [members, others] : [others, members]
     this.#isMembersTurn = !this.#isMembersTurn
     for (let next = first.take() ?? second.take(); next !== undefined; next = first.take() ?? second.take()) {
       const isInTime = performance.now() - next.acceptedAt <= NET_LIMITS.handshakeWaitMsMax
@@ -85,8 +101,8 @@ export class HandshakeQueue {
   }
 
   #end (waiting: Waiting, mayBegin: boolean): void {
-    this.#waiting.delete(waiting)
-    waiting.queue.delete(waiting)
+    waiting.group.waiting.delete(waiting)
+    waiting.group.ready.delete(waiting)
     waiting.resolve(mayBegin)
   }
 }

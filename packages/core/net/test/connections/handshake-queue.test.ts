@@ -59,6 +59,13 @@ t.test('the address of a member waits for one turn at most, also beside stranger
   t.same((await outcome()).begun.slice(0, 2).toSorted(), ['member', 'stranger'])
 })
 
+t.test('members behind one address keep their places beside many sources of silent connections', async t => {
+  const { connect, outcome } = busyQueue(t)
+  for (let count = 0; count < NET_LIMITS.waitingMax; count++) connect('silent', `198.51.100.${count % 256}`, 0)
+  for (let count = 0; count < 20; count++) connect('member', '[2001:db8::7]')
+  t.same((await outcome()).begun, Array(20).fill('member'))
+})
+
 t.test('connections that are silent, closed or too talkative get no turn', async t => {
   const { connect, outcome } = busyQueue(t)
   connect('silent', '192.0.2.1', 0)

@@ -1,5 +1,5 @@
 /** Calls: requests of an agent to another one, and the frames of their answers (proto/call.proto). */
-import { type ErrorDetails, LIMITS } from '@hivemind/base'
+import { type ErrorDetails, LIMITS, parseBoundedJson } from '@hivemind/base'
 import { BOUNDS } from '../bounds.ts'
 import { malformed } from '../errors.ts'
 import { text } from '../fields.ts'
@@ -55,8 +55,8 @@ const jsonText = (value: unknown): string => JSON.stringify(value) ?? 'null'
 
 function jsonValue (json: string | null | undefined, what: string): unknown {
   try {
-    return JSON.parse(json ?? '')
+    return parseBoundedJson(json ?? '')
   } catch (cause) {
-    throw malformed(`${what} of the call is not JSON`, { cause })
+    throw malformed(`${what} of the call is not JSON, or is nested too deeply`, { cause })
   }
 }

@@ -5,7 +5,7 @@
  * cluster, and limits for the sender.
  */
 import { errorOf } from '@hivemind/api'
-import { HivemindError, isTokenActor, LIMITS, type NodeId, RateLimit } from '@hivemind/base'
+import { HivemindError, isTokenActor, LIMITS, type NodeId, parseBoundedJson, RateLimit } from '@hivemind/base'
 import { frameError, type Kernel, stamp } from '@hivemind/kernel'
 import type { Net, NetEvents } from '@hivemind/net'
 import { decodeBroadcast, encodeBroadcast } from '@hivemind/wire'
@@ -81,7 +81,7 @@ export class Broadcasts {
       const { stamp: stamped, topic, value } = decodeBroadcast(bytes)
       if (frameError(this.#kernel, origin, stamped, 'broadcast') !== null) return
       const name = this.#kernel.control.members.get(origin)?.name ?? origin
-      this.#deliver({ topic, value: JSON.parse(value), from: { id: origin, name } })
+      this.#deliver({ topic, value: parseBoundedJson(value), from: { id: origin, name } })
     } catch { /* A later release may use another form. */ }
   }
 

@@ -4,7 +4,7 @@
  * The log holds the desired state of a resource. Its observed state changes often, has no history, and can be seen only
  * beside it, so it travels by feed. It is withdrawn when the role that reported it stops.
  */
-import { LIMITS } from '@hivemind/base'
+import { LIMITS, parseBoundedJson } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
 import type { Publication, StoredContents } from '@hivemind/feed'
 import { OBSERVATION_PREFIX, observationKey } from '@hivemind/kernel'
@@ -86,7 +86,7 @@ export function readObservations (facts: ReadonlyMap<string, Uint8Array>): reado
     const [, role, resource] = key.startsWith(OBSERVATION_PREFIX) ? key.split('/') : []
     if (role === undefined || resource === undefined) continue
     try {
-      const { at, value } = JSON.parse(Buffer.from(bytes).toString('utf8')) as Pick<Observation, 'at' | 'value'>
+      const { at, value } = parseBoundedJson(Buffer.from(bytes).toString('utf8')) as Pick<Observation, 'at' | 'value'>
       if (!Number.isSafeInteger(at) || at < 0 || at > DATE_MS_MAX || value === undefined) continue
       const id = resource.replace(/:([a-z])/g, (_, letter: string) => letter.toUpperCase())
       found.push({ role, resource: id, at, value })
@@ -101,7 +101,7 @@ export function parseFacts (facts: StoredContents['contents']['facts']): Record<
   for (const { key, value } of facts) {
     if (value === null) continue
     try {
-      parsed.push([key, JSON.parse(Buffer.from(value).toString('utf8'))])
+      parsed.push([key, parseBoundedJson(Buffer.from(value).toString('utf8'))])
     } catch { /* Another release may use another form. */ }
   }
   return Object.fromEntries(parsed)

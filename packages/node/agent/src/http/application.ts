@@ -23,7 +23,7 @@ import {
 import { authorise, checkAccess } from './auth/authorisation.ts'
 import { guardRemoteCallers } from './auth/remote-callers.ts'
 import { TokenAuthority } from './auth/token-authority.ts'
-import { AppendQueue } from './call/append-queue.ts'
+import { AppendQueue } from '../events/append-queue.ts'
 import type { Service } from './call/call.ts'
 import { type DelegatedCall, delegate } from './call/delegation.ts'
 import { ForwardedReads, forwardingMember } from './call/forwarded-reads.ts'

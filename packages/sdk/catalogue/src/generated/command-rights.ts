@@ -108,6 +108,7 @@ export const COMMAND_RIGHTS = new Map<string, CommandRight>([
   ['log export', {"needs":"viewer"}],
   ['log search', {"needs":"viewer"}],
   ['log show', {"needs":"viewer"}],
+  ['log tail', {"needs":"viewer"}],
   ['member list', {"needs":"viewer","scoped":{}}],
   ['member why', {"needs":"viewer"}],
   ['network add', {"needs":"operator","ownNode":true}],

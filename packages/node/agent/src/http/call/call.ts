@@ -15,7 +15,7 @@ import type { ChangeWatcher } from '../streams/change-watcher.ts'
 import type { LogPages } from '../streams/log-pages.ts'
 import type { StalledReaders } from '../streams/stalled-readers.ts'
 import type { Streamed } from '../streams/streamed.ts'
-import type { AppendQueue } from './append-queue.ts'
+import type { AppendQueue } from '../../events/append-queue.ts'
 import type { DelegatedCall } from './delegation.ts'
 import type { ForwardedReads } from './forwarded-reads.ts'
 

@@ -45,8 +45,8 @@ export class PendingCalls {
     const expire = (): void =>
       reject(new HivemindError(errorFromCode('HIVE_TIMEOUT', `${name} did not answer in ${deadlineMs} ms`)))
     const timer = setTimeout(expire, deadlineMs)
-    send(id)
     try {
+      send(id)
       return await promise
     } finally {
       clearTimeout(timer)

@@ -11,7 +11,7 @@ import type { ChildProcess } from 'node:child_process'
 import { mkdirSync, readFileSync } from 'node:fs'
 import type { Duplex, Readable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
-import { MALLOC_SETTINGS } from '@hivemind/base'
+import { isNestedTooDeeply, MALLOC_SETTINGS } from '@hivemind/base'
 import {
   type Activity, clockOffsetOf, DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits,
   type ReleaseReason, ROLE_LINE_MAX, readFromRole
@@ -245,6 +245,7 @@ export class RoleProcess {
     const now = this.#time.ms
     this.#hangs.heard(now)
     if (this.#isFlooding(now)) return this.kill(`it sent more than ${MESSAGES_PER_SECOND} messages in a second`)
+    if (isNestedTooDeeply(value)) return this.kill('it sent a message that is nested too deeply')
     const message = readFromRole(value)
     if (message === null) return this.kill(`it sent an invalid message: ${JSON.stringify(value)?.slice(0, 120)}`)
     if (message.type === 'answered') this.#messages-- // There are no more than the agent asked for.

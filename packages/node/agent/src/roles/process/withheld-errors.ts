@@ -37,7 +37,7 @@ const START_ERRORS: Readonly<Record<string, string>> = {
   HIVE_ROLE_CONFIG: 'its settings cannot be used'
 }
 
-function withoutStartError (text: string): string {
+export function withoutStartError (text: string): string {
   const [code = ''] = /^HIVE_\w+(?=: )/.exec(text) ?? []
   return code in START_ERRORS ? `${code}: ${START_ERRORS[code]}` : text
 }

@@ -10,6 +10,7 @@ import type { Answer } from '@hivemind/kernel'
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
 import { encodeEnvelope } from '@hivemind/wire'
 import { actorFor } from '../../audit/actors.ts'
+import { AppendQueue } from '../../events/append-queue.ts'
 import { explainError } from '../code/manifest-changes.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import type { RoleRequestHandler } from './role-requests.ts'
@@ -29,6 +30,7 @@ interface Unseen { readonly index: number, readonly end: (problem: string | null
 
 export class Proposals {
   readonly #node: Pick<NodeServices, 'self' | 'request'>
+  readonly #queue = new AppendQueue()
   #pending = 0
   #pendingBatches = 0
   /** The process was sent the state of this index; `Infinity` while it is sent none, so that no write waits for it. */
@@ -89,15 +91,26 @@ export class Proposals {
 
   /** A draft that fits into no entry is refused here, because no frame could carry it to the leader. */
   async #write (drafts: readonly Draft[]): Promise<Answer> {
-    const errors = drafts.map(sizeError)
-    const fitting = drafts.filter((_, at) => errors[at] === null)
-    const answer: Answer = fitting.length === 0
-      ? { type: 'proposed', results: [] }
-      : await this.#node.request({ type: 'propose', drafts: fitting }, PROPOSAL_MS)
+    const sizes = drafts.map(entrySize)
+    const fitting = drafts.filter((_, at) => typeof sizes[at] === 'number')
+    const bytes = sizes.filter(size => typeof size === 'number').reduce((sum, size) => sum + size, 0)
+    const answer: Answer =
+      fitting.length === 0 ? { type: 'proposed', results: [] } : await this.#sendInTurn(fitting, bytes)
     if (answer.type !== 'proposed') return answer
     const results = [...answer.results]
-    for (const [at, error] of errors.entries()) if (error !== null) results.splice(at, 0, { type: 'refused', error })
+    for (const [at, error] of sizes.entries())
+      if (typeof error !== 'number') results.splice(at, 0, { type: 'refused', error })
     return { type: 'proposed', results }
+  }
+
+  async #sendInTurn (drafts: readonly Draft[], bytes: number): Promise<Answer> {
+    try {
+      return await this.#queue.run({ events: drafts.length, bytes }, PROPOSAL_MS, (leftMs, release) =>
+        this.#node.request({ type: 'propose', drafts }, leftMs).finally(release))
+    } catch (error) {
+      if (!(error instanceof HivemindError)) throw error
+      return { type: 'refused', error: error.details }
+    }
   }
 
   /** Answer when the process was sent everything that is committed now. */
@@ -151,10 +164,10 @@ function draftOf (
   }
 }
 
-function sizeError (draft: Draft): ErrorDetails | null {
+/** @returns the bytes of its entry, or why it fits into none */
+function entrySize (draft: Draft): number | ErrorDetails {
   try {
-    encodeEnvelope({ ...draft, at: wallMs(0) })
-    return null
+    return encodeEnvelope({ ...draft, at: wallMs(0) }).length
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     return errorFromCode('HIVE_FACT_MALFORMED', `the write does not fit into an entry of the log: ${error.message}`)
@@ -168,7 +181,10 @@ export const checkWrites = (
   const { facts, cause } = batchInput.parse(input)
   return facts.map(({ type, body }) => {
     const draft = draftOf(self, role.id, { fence, fact: { type, body }, cause })
-    const error = sizeError(draft) ?? precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now())
+    const size = entrySize(draft)
+    const error = typeof size === 'number'
+      ? precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now())
+      : size
     if (error === null) return { index: control().appliedIndex, term: 0, epoch: 0 }
     const { code, message } = explainError(control(), draft, error)
     return { code, message: message.slice(0, 1_000) }

@@ -10,6 +10,7 @@ import {
   ADDRESSES_REQUEST, BACKUP_REQUESTS, EVENTS_REQUEST, type FromAgent, type FromRole, type Origin,
   PROBLEMS_REQUEST, type ResourceQuery, type ResourceRow, SILENCE_REQUEST, silenceRequest
 } from '@hivemind/role/protocol'
+import PQueue from 'p-queue'
 import { errorOf } from '../../errors.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { resourceRow } from '../process/state-updates.ts'
@@ -59,10 +60,16 @@ export class RoleRequests {
 /** The handlers of `context.resources`, `history`, `addresses` and `problems`. Standby processes get only these. */
 export const readRequests = (node: NodeServices): Readonly<Record<string, RoleRequestHandler>> => ({
   resource: resourceRequests(node),
-  [EVENTS_REQUEST]: async (caller, input) => await eventHistory(node, caller, input),
+  [EVENTS_REQUEST]: historyRequests(node),
   [ADDRESSES_REQUEST]: () => node.control().members.get(node.self.id)?.addresses ?? [],
   [PROBLEMS_REQUEST]: async () => await node.problems()
 })
+
+/** One at a time, because each answer may have megabytes. */
+function historyRequests (node: NodeServices): RoleRequestHandler {
+  const queue = new PQueue({ concurrency: 1 })
+  return async (caller, input) => await queue.add(() => eventHistory(node, caller, input))
+}
 
 const SILENCE_TIMEOUT_MS = 2_000
 

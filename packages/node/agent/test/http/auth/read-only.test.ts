@@ -38,3 +38,11 @@ t.test('a page of another site cannot begin to sign in', async t => {
     t.match(JSON.parse(text), { status: 403, detail: /another site/ })
   }
 })
+
+t.test('a viewer does not get the error with which the cleanup of a role has failed', async t => {
+  const { node, socketPath } = await startServer(t)
+  node.roleCleanupProblem = () => 'HIVE_ROLE_LOAD: cannot reach postgres://app:PASSWORD@db'
+  t.match((await raw({ socketPath }, 'GET', '/v1/roles/gone')).text, /PASSWORD/)
+  const { text } = await raw({ socketPath }, 'GET', '/v1/roles/gone', { headers })
+  t.match(text, /could not clean up on this node: HIVE_ROLE_LOAD: its code cannot be loaded"/)
+})

@@ -39,3 +39,17 @@ t.test('a role that starts under a wrong clock has the time of its agent', async
   role.send({ type: 'begin', path: directory, self: { id: 'a', name: 'a' }, config: {} })
   t.match(await promise, { refusal: { message: /2001-02-03T/ } })
 })
+
+t.test('a role that sends a deeply nested line is killed, and its agent goes on', async t => {
+  const directory = t.testdir({
+    'main.mjs': "import { writeSync } from 'node:fs'\n" +
+      "writeSync(3, '['.repeat(6_000) + ']'.repeat(6_000) + '\\n')\nsetInterval(() => {}, 1_000)"
+  })
+  const { promise, resolve } = Promise.withResolvers<string>()
+  const role = new RoleProcess({
+    role: 'deep', main: join(directory, 'main.mjs'), directory, account: null, log: { info () {}, warn () {} } as never,
+    received () {}, exited: resolve
+  })
+  t.teardown(() => role.kill('the test is over'))
+  t.match(await promise, /nested too deeply/)
+})

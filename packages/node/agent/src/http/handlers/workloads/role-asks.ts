@@ -1,6 +1,6 @@
 /** The handlers for asks, which are requests that a running role answers on this node or on another one. */
 import { errorOf, type RoleAnswer, type RoleAnswerRow } from '@hivemind/api'
-import { HivemindError, type NodeId, parseJson } from '@hivemind/base'
+import { HivemindError, isNestedTooDeeply, type NodeId, parseJson } from '@hivemind/base'
 import { checkAsker, checkRemoteAsker, fenceOf } from '@hivemind/control'
 import { errors as kernelErrors } from '@hivemind/kernel'
 import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from '../../../compat.ts'
@@ -42,7 +42,9 @@ export const handlers: HandlersOf<'role-asks'> = {
 
 function parseInput (text: string): unknown {
   try {
-    return parseJson(text)
+    const input = parseJson(text)
+    if (isNestedTooDeeply(input)) throw new SyntaxError('it is nested too deeply')
+    return input
   } catch (cause) {
     throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `query.input: ${(cause as Error).message}`))
   }

@@ -9,6 +9,7 @@ import {
 import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
 import { changedParts } from '../../../roles/code/manifest-changes.ts'
+import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
@@ -184,10 +185,11 @@ async function moveRole (call: Call<'role-update'>, placement: Placement) {
   return one(call, 'RoleUpdating', { ...written, role: moved }, 'linearizable')
 }
 
-export function requireRole ({ node }: Pick<AnyCall, 'node'>, name: string): Role {
+export function requireRole ({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, name: string): Role {
   const found = node.control().roles.get(name)
   if (found !== undefined) return found
-  const problem = node.roleCleanupProblem(name)
+  const failure = node.roleCleanupProblem(name)
+  const problem = mayReadOutput(caller) ? failure : withoutStartError(failure)
   throw new HivemindError(problem === ''
     ? errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled`, { hint: 'List them: hivemind role list.' })
     : errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled, and it could not clean up on this node: ${problem}`, {

@@ -2,6 +2,7 @@
  * Flow control of events at the agent that receives them. Only a window of events is on its way to the log, and further
  * requests wait here in the order of their arrival. So the leases and other writes of this node never queue up behind
  * them: not in its session, not on its connection to the leader, and not among the entries that it has yet to apply.
+ * The API has one such queue, and each role has one for its writes.
  */
 import { errorOf } from '@hivemind/api'
 import { HivemindError, LIMITS } from '@hivemind/base'
@@ -32,7 +33,7 @@ export class AppendQueue {
       }
       const timer = setTimeout(() => {
         this.#waiting.delete(start)
-        reject(new HivemindError(errorOf('HIVE_BUSY', `earlier events were still being appended after ${deadlineMs} ms`)))
+        reject(new HivemindError(errorOf('HIVE_BUSY', `earlier writes were still being appended after ${deadlineMs} ms`)))
       }, deadlineMs)
       this.#waiting.add(start)
     })
