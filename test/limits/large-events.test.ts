@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { LIMITS } from '@hivemind/base'
 import t from 'tap'
 import { Cleanup } from '../support/cleanup.ts'
-import { Fleet, until } from '../support/fleet.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { Heaps } from '../support/heaps.ts'
 
 const [EVENTS, STREAMS, IN_FLIGHT] = [500, 100, 4]
@@ -70,6 +70,8 @@ t.test('agents stay small during and after 500 events of 1 MiB, and a new voter 
   }
   await appending
   await expectSmall('at the end')
+  const tail = expectOk(await fleet.run('d', ['log', 'tail', '-n', '12', '-o', 'ndjson'])).stdout.trim().split('\n')
+  t.equal(tail.length, 12, 'log tail reads as many pages as it needs')
 
   for (const name of names) {
     await fleet.kill(name)

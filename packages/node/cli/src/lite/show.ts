@@ -8,6 +8,7 @@ import {
   conditionWord, formatDuration, type Output, paint, printable, type Result, renderTable, type Style
 } from '@hivemind/command/output'
 import { consumerRows, consumersTable } from '../terminal/consumers-text.ts'
+import { readRange } from '../terminal/log-pages.ts'
 import { contactText, rowText } from '../terminal/log-text.ts'
 import { rolesText } from '../terminal/roles-text.ts'
 import { VERSION } from '../version.ts'
@@ -122,8 +123,8 @@ const nodes = (members: LiteSummary['nodes'], style: Style): string =>
   }, style)
 
 async function showLog (reader: Reader, number: number): Promise<LiteResult> {
-  const { kind, items, meta } = await reader.read('log-read', {
-    query: { tail: Math.max(1, number), consistency: 'stale' }
+  const { kind, items, meta } = await readRange(query => reader.read('log-read', { query }), {
+    tail: Math.max(1, number), consistency: 'stale'
   })
   return {
     shown: { kind, items, meta, text: withAge(meta, style => items.map(row => rowText(row, style)).join('\n')) },

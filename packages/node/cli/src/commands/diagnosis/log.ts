@@ -12,6 +12,7 @@ import {
   terminalText, warnIfStale
 } from '@hivemind/command/output'
 import { lacksRoute } from '../../compat.ts'
+import { readRange } from '../../terminal/log-pages.ts'
 import { contactText, rowText } from '../../terminal/log-text.ts'
 
 /** Events in one request. */
@@ -200,8 +201,8 @@ export const logTail = defineCommand({
     const { from, number, type, follow } = options
     const range =
       from === undefined ? { tail: Math.max(1, number) } : { from: Math.max(1, from), limit: Math.max(1, number) }
-    const page = await client.call('log-read', {
-      query: { ...range, consistency: options.consistency as 'stale', ...(type === undefined ? {} : { type }) }
+    const page = await readRange(query => client.call('log-read', { query }), {
+      ...range, consistency: options.consistency as 'stale', ...(type === undefined ? {} : { type })
     })
     const items = number === 0 ? [] : page.items
     if (context.output.form === 'json' && !follow) context.output.show(resultOf({ ...page, items }, () => ''))
