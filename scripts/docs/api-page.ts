@@ -125,7 +125,7 @@ The header \`Last-Event-ID\` takes an index or a position, and has priority over
 | \`start\` | \`next\`, \`position\` | The first index, and with positions the position before it. |
 | \`entry\` | the entry | It has taken effect, unless it has an \`outcome\`. |
 | \`progress\` | \`index\`, \`position\` | The filter has dropped the entries up to here. Store this position too. |
-| \`status\` | \`stale\`, \`ageMs\` | While \`stale\` is true, the node has no leader, and entries may be late. |
+| \`status\` | \`stale\`, \`ageMs\` | While \`stale\` is true, the node is cut off or full, so entries may be late. |
 
 \`progress\` comes at most once a second. \`status\` comes within five seconds of a change, is repeated while the node
 is cut off, and follows \`start\` in a stream with positions.

@@ -52,6 +52,8 @@ t.test('a leader with a full disk makes way, and catches up when there is space'
   await until('another voter to lead', async () => (await other.client.status()).leader?.name !== agent.name)
   await appendNumbers([other.client], ledger, { first, count: 40, inFlight: 8, deadlineMs: 10_000 })
   await until('the others to take writes', async () => await appendError(other) === null)
+  t.equal((await agent.client.call('role-list')).meta.stale, true, 'the full voter says that it is behind')
+  await t.rejects(agent.client.log.read({ tail: 1 }), { code: 'HIVE_WAL_FULL' }, 'a fresh read names the disk')
   giveBack()
   makeRoom()
   await until('the log to continue', async () => !await isFull(agent))

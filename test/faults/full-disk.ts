@@ -3,6 +3,7 @@
  *
  * Uses a mount and agents, as root. Bug class D4.
  */
+import { randomUUID } from 'node:crypto'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
@@ -39,7 +40,14 @@ export async function smallDiskCluster (
   return { fleet, agents: await fleet.voters(voters), image, ledger: newLedger(), makeRoom }
 }
 
-/** Append until the disk is full. @returns the number of the next event */
+/** The last space is kept for admins, so a single voter needs their writes to become full. */
+async function writeAsAdmin ({ client }: Agent): Promise<void> {
+  const definition = { pad: PAD.slice(0, 16_000) }
+  await Promise.allSettled(Array.from({ length: BURST }, () =>
+    client.call('resource-create', { body: { kind: 'note', name: randomUUID(), definition } }, { deadlineMs: 1_000 })))
+}
+
+/** Write until the disk is full. @returns the number of the next event */
 export async function fillDisk ({ ledger }: SmallDiskCluster, agent: Agent, first: number): Promise<number> {
   let next = first
   await until('the disk to be full', async () => {
@@ -47,6 +55,7 @@ export async function fillDisk ({ ledger }: SmallDiskCluster, agent: Agent, firs
       first: next, count: BURST, inFlight: 8, deadlineMs: 1_000, pad: PAD, between: () => {}
     })
     next += BURST
+    if (ledger.refused.has(next - 1)) await writeAsAdmin(agent)
     return await isFull(agent)
   })
   return next

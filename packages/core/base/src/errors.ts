@@ -17,7 +17,7 @@ export const errors = defineErrors({
     exit: EXIT.failure, status: 429, changed: 'no', retry: 'yes'
   },
   HIVE_LOW_SPACE: {
-    about: 'No majority of the voters has enough disk space. Events are refused, and so are resources and keys from nodes that do not vote.',
+    about: 'No majority of the voters has enough disk space. Events are refused, and so are resources and keys from operators and from nodes that do not vote.',
     hint: 'Free some space on the disks of these voters, and try again a few seconds later.',
     exit: EXIT.failure, status: 507, changed: 'no', retry: 'no'
   },

@@ -1,6 +1,6 @@
 export { nextGrant, obstacleToHolding } from './assignments/role-assignment.ts'
 export { failureFact } from './assignments/role-failures.ts'
-export { shortageText, spaceFact, votersShortOfSpace } from './consensus/disk-space.ts'
+export { lowSpaceError, shortageText, spaceFact, votersShortOfSpace } from './consensus/disk-space.ts'
 export {
   degradedReason, hasLostQuorum, isCaughtUp, isDegraded, shutOutReporter, unreachedLeader, workingLeader
 } from './consensus/known-leader.ts'

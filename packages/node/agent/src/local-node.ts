@@ -4,7 +4,7 @@ import { HivemindError, type NodeId } from '@hivemind/base'
 import { type ControlSnapshot, precheck } from '@hivemind/control'
 import { type FactsView, type Feed, factsOf, isReplica } from '@hivemind/feed'
 import {
-  brokenLinks, clusterStatus, type Kernel, shutOutReporter, workingLeader
+  brokenLinks, clusterStatus, type Kernel, shutOutReporter, votersShortOfSpace, workingLeader
 } from '@hivemind/kernel'
 import type { AddressMonitor } from './addresses/address-monitor.ts'
 import type { NatDiscovery } from './addresses/nat-discovery.ts'
@@ -65,8 +65,9 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
     now: () => runtime.wallClock.now(), view: () => runtime.view(),
     clusterStatus: () => ({
       ...clusterStatus(kernel), appliedIndex: kernel.control.appliedIndex, phase: kernel.phase,
-      shutOut: shutOutReporter(kernel) !== null
+      shutOut: shutOutReporter(kernel) !== null, isLogFull: wal.full() !== null
     }),
+    votersShortOfSpace: () => votersShortOfSpace(kernel),
     control: () => runtime.control(),
     brokenLinks: () => brokenLinks(kernel), workingLeader: () => workingLeader(kernel),
     precheck: draft => precheck(runtime.control(), draft), monitor: parts.monitor,

@@ -21,20 +21,30 @@ export const spaceFact = (isLow: boolean): Publication => ({ key: KEY, value: is
 const isLow = ({ feed }: Kernel, id: NodeId): boolean =>
   feed.stored.get(id)?.contents.facts.some(({ key, value }) => key === KEY && value !== null) === true
 
+const nameOf = ({ control }: Kernel, id: NodeId): string => control.members.get(id)?.name ?? id
+
+/** The names of all voters that are low on space. */
+export const lowVoters = (kernel: Kernel): readonly string[] =>
+  appliedVoters(kernel.control).filter(id => isLow(kernel, id)).map(id => nameOf(kernel, id))
+
 /**
  * The names of the voters that are low on space, if every quorum needs one of them; otherwise none. The space of an
  * unreachable voter helps nobody.
  */
 export function votersShortOfSpace (kernel: Kernel): readonly string[] {
   const { control } = kernel
-  const low = appliedVoters(control).filter(id => isLow(kernel, id))
-  if (low.length === 0) return []
-  const hasSpace = (id: NodeId): boolean => !low.includes(id) && !isUnreachable(control, id)
-  return hasQuorum(appliedConfiguration(control), hasSpace) ? [] : low.map(id => control.members.get(id)?.name ?? id)
+  const low = lowVoters(kernel)
+  const hasSpace = (id: NodeId): boolean => !isLow(kernel, id) && !isUnreachable(control, id)
+  return low.length === 0 || hasQuorum(appliedConfiguration(control), hasSpace) ? [] : low
 }
 
 /** What a node that does not vote can write any number of times. Removals are limited by what exists. */
-const REPEATABLE: ReadonlySet<string> = new Set(['resource-created', 'resource-changed', 'key-claimed', 'member-drained'])
+const REPEATABLE: ReadonlySet<string> = new Set([
+  'resource-created',
+  'resource-changed',
+  'key-claimed',
+  'member-drained'
+])
 /** Its other writes are far smaller, unless a modified agent has padded them. */
 const REPORT_CHARACTERS_MAX = 8 * 1024
 
@@ -53,8 +63,11 @@ export function spaceError (kernel: Kernel, requester: Requester, drafts: readon
   if (short.length === 0) return null
   const isVoter = requester.type !== 'peer' || kernel.control.voters.includes(requester.peer)
   if (!drafts.some(draft => needsSpace(kernel.control, isVoter, draft) && !isKnownCommand(kernel, draft))) return null
-  return errorOf('HIVE_LOW_SPACE', `${shortageText(short)}, so the remaining space is kept for the changes of admins`)
+  return lowSpaceError(short)
 }
+
+export const lowSpaceError = (voters: readonly string[]): ErrorDetails =>
+  errorOf('HIVE_LOW_SPACE', `${shortageText(voters)}, so the remaining space is kept for the changes of admins`)
 
 export const shortageText = (voters: readonly string[]): string => voters.length === 1
   ? `the disk of voter ${voters[0]} is nearly full`

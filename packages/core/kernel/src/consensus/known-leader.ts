@@ -4,7 +4,7 @@ import { type NodeId, TIMES } from '@hivemind/base'
 import { leaderOf, status as raftStatus } from '@hivemind/raft'
 import type { Kernel } from '../state.ts'
 import { appliedVoters } from './applied-configuration.ts'
-import { shortageText, votersShortOfSpace } from './disk-space.ts'
+import { lowVoters, shortageText } from './disk-space.ts'
 import { dissentingMember } from './split-cluster.ts'
 
 /** The leader to send requests to; null when none is known. */
@@ -88,7 +88,7 @@ export function degradedReason (kernel: Kernel): string {
   const needed = (of: readonly NodeId[]): string => `${Math.floor(of.length / 2) + 1} of ${of.length}`
   const joint = outgoing.length > 0 ? ` and ${needed(outgoing)} outgoing ones` : ''
   const unreached = missing.length > 0 ? `; ${kernel.name} does not reach ${missing.join(', ')}` : ''
-  const short = votersShortOfSpace(kernel)
+  const short = lowVoters(kernel)
   const shortage = short.length > 0 ? `; ${shortageText(short)}` : ''
   return `no leader has a quorum (it needs ${needed(voters)} voters${joint})${unreached}${shortage}`
 }

@@ -33,7 +33,12 @@ export function answerLocally (kernel: Kernel, pending: PendingRequest, result: 
   }
   // An earlier leader may have written a part of it, and another copy may still be on its way.
   const isUnsure = result.type === 'refused' && pending.resent && pending.request.type === 'propose'
-  endRequest(kernel, pending, isUnsure ? { ...result, error: { ...result.error, changed: 'unknown' } } : result, effects)
+  endRequest(
+    kernel,
+    pending,
+    isUnsure ? { ...result, error: { ...result.error, changed: 'unknown' } } : result,
+    effects
+  )
 }
 
 export function endRequest (kernel: Kernel, pending: PendingRequest, result: Answer, effects: Effects): void {

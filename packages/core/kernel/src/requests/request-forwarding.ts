@@ -6,7 +6,7 @@
  */
 import { type ErrorDetails, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import type { Draft } from '@hivemind/control'
-import { votersShortOfSpace } from '../consensus/disk-space.ts'
+import { lowVoters } from '../consensus/disk-space.ts'
 import {
   currentLeader, degradedReason, hasLostQuorum, isDegraded, shutOutReporter, unreachedLeader
 } from '../consensus/known-leader.ts'
@@ -200,6 +200,6 @@ function expiryError (kernel: Kernel, pending: PendingRequest): ErrorDetails | n
 /** The usual hint is to start the missing voters. */
 function degradedHint (kernel: Kernel): { readonly hint?: string } {
   if (shutOutReporter(kernel) !== null) return { hint: 'Until then, run the command on another node.' }
-  if (votersShortOfSpace(kernel).length === 0) return {}
+  if (lowVoters(kernel).length === 0) return {}
   return { hint: 'Free some space on those disks, and start any missing voters (hivemind cp peers). Then try again.' }
 }

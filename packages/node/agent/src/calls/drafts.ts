@@ -1,6 +1,10 @@
-/** Drafts of the log entries that the agent proposes on its own, outside of a client session. */
+/**
+ * Drafts of the log entries that the agent proposes on its own, outside of a client session, and the size of any draft.
+ */
 import { randomBytes } from 'node:crypto'
-import type { Draft, EntryBodies } from '@hivemind/control'
+import { type ErrorDetails, HivemindError, wallMs } from '@hivemind/base'
+import { type Draft, type EntryBodies, errorFromCode, validate } from '@hivemind/control'
+import { encodeEnvelope } from '@hivemind/wire'
 
 /** The actor and the reason for the entries of a request. Agents of 0.1.1 name no actor. */
 export interface ChangeNote { readonly actor?: string, readonly reason: string }
@@ -11,3 +15,14 @@ export const draftOf = <Type extends keyof EntryBodies>(
   type, version: 1, txid: randomBytes(16).toString('hex'), actor, cause: '', reason, trace: '', session: '',
   sequence: 0, body
 })
+
+/** @returns the bytes of its entry, or why it fits into none */
+export function entrySize (draft: Draft): number | ErrorDetails {
+  try {
+    return encodeEnvelope({ ...draft, at: wallMs(0) }).length
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    return validate(draft) ??
+      errorFromCode('HIVE_FACT_MALFORMED', `the write does not fit into an entry of the log: ${error.message}`)
+  }
+}

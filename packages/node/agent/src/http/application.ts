@@ -9,6 +9,7 @@ import type { Duplex } from 'node:stream'
 import { API_LIMITS, errorOf, PATHS, STREAM_ROUTES, TEXT_ROUTES, TUNNEL_PATH } from '@hivemind/api'
 import { decodeText, HivemindError, type NodeId, parseJson } from '@hivemind/base'
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
+import { AppendQueue } from '../events/append-queue.ts'
 import type { Log } from '../os/logging.ts'
 import { problemOf } from '../status/problem-details.ts'
 import {
@@ -23,7 +24,6 @@ import {
 import { authorise, checkAccess } from './auth/authorisation.ts'
 import { guardRemoteCallers } from './auth/remote-callers.ts'
 import { TokenAuthority } from './auth/token-authority.ts'
-import { AppendQueue } from '../events/append-queue.ts'
 import type { Service } from './call/call.ts'
 import { type DelegatedCall, delegate } from './call/delegation.ts'
 import { ForwardedReads, forwardingMember } from './call/forwarded-reads.ts'
@@ -152,6 +152,9 @@ function application (log: Log, audit: HttpOptions['audit']): FastifyInstance {
   return app
 }
 
+const PROTOTYPE_KEY = new HivemindError(
+  errorOf('HIVE_API_BAD_REQUEST', 'body: the keys __proto__ and constructor.prototype are not allowed'))
+
 /** Parse JSON bodies strictly. Invalid UTF-8, duplicate keys and numbers that would lose digits are errors. */
 function parseJsonBodies (app: FastifyInstance): void {
   const parseChecked = app.getDefaultJsonParser('error', 'error') // Rejects keys that would change a prototype.
@@ -160,7 +163,8 @@ function parseJsonBodies (app: FastifyInstance): void {
       const text = decodeText(body) // It may be UTF-16, so the values are counted in the decoded text.
       checkValueCount(countValues(Buffer.from(text)), request.routeOptions.config.route)
       if (text !== '') parseJson(text)
-      void parseChecked(request, text, done)
+      // The text is valid JSON by now, so fastify's own message would mislead.
+      void parseChecked(request, text, (error, value) => done(error && text !== '' ? PROTOTYPE_KEY : error, value))
     } catch (cause) {
       if (cause instanceof HivemindError) return done(cause)
       done(new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `body: ${(cause as Error).message}`)))

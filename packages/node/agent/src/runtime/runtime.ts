@@ -229,8 +229,10 @@ export class Runtime {
     })
   }
 
-  /** @throws {HivemindError} HIVE_READ_TIMEOUT */
+  /** @throws {HivemindError} HIVE_READ_TIMEOUT; HIVE_WAL_FULL at once if the entry cannot be stored here */
   async waitForApplied (index: Index, deadlineMs: number): Promise<void> {
+    const full = this.#options.wal.full()
+    if (full !== null && index > this.appliedIndex.value) throw full
     if (await this.appliedIndex.waitFor(index, deadlineMs)) return
     const found = `entry ${index} is not applied on this node yet, which is at ${this.appliedIndex.value}`
     throw new HivemindError(errorOf('HIVE_READ_TIMEOUT', found))

@@ -92,7 +92,13 @@ export interface LocalNode {
   now (): number
   view (): NodeView
   /** The part of the view that every response contains; cheaper than `view`. */
-  clusterStatus (): ClusterStatus & Pick<NodeView, 'appliedIndex' | 'phase'> & { readonly shutOut?: boolean }
+  clusterStatus (): ClusterStatus & Pick<NodeView, 'appliedIndex' | 'phase'> & {
+    readonly shutOut?: boolean
+    /** Such a node hears from the leader, but applies no more entries. So its state ages as if it were cut off. */
+    readonly isLogFull?: boolean
+  }
+  /** The voters that are so short of disk space that the cluster keeps the rest for admins. Only a voter knows them. */
+  votersShortOfSpace (): readonly string[]
   /** All broken links on a voter; on another node its own. */
   brokenLinks (): readonly BrokenLink[]
   /** The leader, even if only other voters reach it. */

@@ -195,8 +195,8 @@ export function metaOf (
   { node, tickMs }: StatusSource,
   consistency: Meta['consistency'] = 'stale'
 ): Meta {
-  const { epoch, appliedIndex, ageTicks, leader, degraded, phase, shutOut } = node.clusterStatus()
-  const stale = consistency === 'stale' && (degraded || leader === null || phase !== 'member')
+  const { epoch, appliedIndex, ageTicks, leader, degraded, phase, shutOut, isLogFull = false } = node.clusterStatus()
+  const stale = consistency === 'stale' && (degraded || leader === null || phase !== 'member' || isLogFull)
   return {
     epoch,
     index: appliedIndex,

@@ -1,7 +1,8 @@
-/** Keeps the last part of the cluster's registry, tasks and cron jobs for admins and roles. Pure. */
+/** Keeps the last part of the cluster's registry, tasks, cron jobs and disk space for admins and roles. Pure. */
 import { HivemindError, LIMITS, type Stock, stockRefusal } from '@hivemind/base'
 import { type Draft, type EntryBodies, errorFromCode } from '@hivemind/control'
-import type { Applied } from '../../status/local-node.ts'
+import { lowSpaceError } from '@hivemind/kernel'
+import type { Applied, LocalNode } from '../../status/local-node.ts'
 
 interface Demand extends Stock { readonly code: string }
 
@@ -39,4 +40,14 @@ export function checkReserves (control: Applied, draft: Draft): void {
     const message = stockRefusal(demand, { isAdmin: false })
     if (message !== null) throw new HivemindError(errorFromCode(demand.code, message))
   }
+}
+
+/** What an operator can write any number of times. The leader refuses events itself, but does not know the caller. */
+const REPEATABLE: ReadonlySet<string> =
+  new Set(['resource-created', 'resource-changed', 'key-claimed', 'task-added', 'cron-added'])
+
+/** Check the entry of a caller who is no admin. @throws {HivemindError} HIVE_LOW_SPACE */
+export function checkDiskReserve (node: Pick<LocalNode, 'votersShortOfSpace'>, { type }: Draft): void {
+  const voters = REPEATABLE.has(type) ? node.votersShortOfSpace() : []
+  if (voters.length > 0) throw new HivemindError(lowSpaceError(voters))
 }

@@ -42,10 +42,10 @@ export class TokenAuthority {
     if (needed === 'none') return caller
     if (caller.shown === undefined) return await this.#onSocket(caller, route, deadlineMs)
     if (needed === 'viewer') {
-      if (this.#hasLeader() || caller.permission === 'viewer') return caller
+      if (this.#followsLeader() || caller.permission === 'viewer') return caller
       if (ASKS.has(route)) await awaitElection(this.#node, TIMES.electionWaitTicks, deadlineMs)
       // If a leader has appeared, the token is checked again below, since it may have been revoked meanwhile.
-      if (!this.#hasLeader()) return { ...caller, permission: 'viewer', isCutOff: true }
+      if (!this.#followsLeader()) return { ...caller, permission: 'viewer', isCutOff: true }
     }
     await this.#confirm(deadlineMs)
     const { token, address } = caller.shown
@@ -57,7 +57,7 @@ export class TokenAuthority {
 
   /** Whether this node has been cut off for too long to believe the token of an open tunnel. The socket needs none. */
   hasLapsed ({ shown }: Pick<Caller, 'shown'>, tickMs: number): boolean {
-    return shown !== undefined && !this.#hasLeader() && this.#node.clusterStatus().ageTicks * tickMs > LEADERLESS_MS
+    return shown !== undefined && !this.#followsLeader() && this.#node.clusterStatus().ageTicks * tickMs > LEADERLESS_MS
   }
 
   /** On the socket, a call needs no token. The token's owner becomes the actor if the token permits the route too. */
@@ -72,7 +72,11 @@ export class TokenAuthority {
     return permission !== null && includesPermission(permission, needed) ? { ...caller, actor } : caller
   }
 
-  #hasLeader (): boolean { return this.#node.clusterStatus().leader !== null }
+  /** Whether a revocation would reach this node. */
+  #followsLeader (): boolean {
+    const { leader, isLogFull = false } = this.#node.clusterStatus()
+    return leader !== null && !isLogFull
+  }
 
   /**
    * Wait until a quorum has confirmed that this node is up to date. A confirmation is renewed in the background after
@@ -80,7 +84,7 @@ export class TokenAuthority {
    */
   async #confirm (deadlineMs: number): Promise<void> {
     const now = performance.now()
-    const isConfirmed = now - this.#confirmedAt < CONFIRMED_MS && this.#hasLeader()
+    const isConfirmed = now - this.#confirmedAt < CONFIRMED_MS && this.#followsLeader()
     if (isConfirmed && now - this.#requestedAt < CONFIRMED_MS / 2) return
     this.#requestedAt = now
     const renewed = this.#readIndex.read(deadlineMs)

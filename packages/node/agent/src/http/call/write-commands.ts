@@ -7,8 +7,10 @@ import { errorOf, type Written } from '@hivemind/api'
 import { type ErrorCode, type ErrorDetails, HivemindError, type Index, invariant } from '@hivemind/base'
 import { checkUnderstood, type Draft, type EntryBodies, type EntryType, withUsualKeys } from '@hivemind/control'
 import type { Answer, ProposeResult, Request } from '@hivemind/kernel'
+import { entrySize } from '../../calls/drafts.ts'
 import { explainError } from '../../roles/code/manifest-changes.ts'
 import { checkDraft } from '../auth/authorisation.ts'
+import { checkDiskReserve } from '../auth/reserves.ts'
 import type { AnyCall } from './call.ts'
 
 /** What a request to the node needs of a call. */
@@ -80,11 +82,20 @@ function traceOf ({ request }: Pick<AnyCall, 'request'>): string {
  * @throws {HivemindError} when the request fails as a whole
  */
 export async function propose (call: AnyCall, drafts: readonly Draft[]): Promise<readonly ProposeResult[]> {
-  for (const one of drafts) checkDraft(call.caller, call.node.control(), one)
+  for (const one of drafts) checkWrite(call, one)
   if (upgradeError(call, drafts) !== null) await requireUnderstood(call, drafts)
   const { results } = await requestAnswer(call, { type: 'propose', drafts }, 'proposed')
   invariant(results.length === drafts.length, 'every draft has one result')
   return results
+}
+
+/** What the leader cannot check: the rights of the caller, and a draft that no frame could carry to it. */
+function checkWrite ({ caller, node }: AnyCall, one: Draft): void {
+  checkDraft(caller, node.control(), one)
+  if (one.type === 'event-appended') return // Its handler has checked the size, and the leader checks the space.
+  if (caller.permission !== 'admin') checkDiskReserve(node, one)
+  const size = entrySize(one)
+  if (typeof size !== 'number') throw new HivemindError(size)
 }
 
 function upgradeError ({ node }: AnyCall, drafts: readonly Draft[]): ErrorDetails | null {
@@ -117,7 +128,7 @@ export async function proposeOne (call: AnyCall, one: Draft): Promise<Written> {
 /** Check a draft as the leader would, without sending it. @throws {HivemindError} when it would be refused */
 export async function checkOne (call: AnyCall, one: Draft): Promise<Written> {
   const index = await catchUp(call)
-  checkDraft(call.caller, call.node.control(), one)
+  checkWrite(call, one)
   const error = call.node.precheck(one)
   if (error !== null) throw new HivemindError(explainError(call.node.control(), one, error))
   return { index, term: 0, epoch: 0, txid: '', dryRun: true }

@@ -84,14 +84,18 @@ export class LogStream {
   }
 
   /** A node is degraded only after a while without a leader, so an ordinary election is not reported. */
-  #hasStatusChanged (): boolean { return this.#source.node.clusterStatus().degraded !== this.#isStale }
+  #isNodeStale (): boolean {
+    const { degraded, isLogFull = false } = this.#source.node.clusterStatus()
+    return degraded || isLogFull
+  }
+
+  #hasStatusChanged (): boolean { return this.#isNodeStale() !== this.#isStale }
 
   #changedStatus (): string { return this.#hasStatusChanged() ? this.#status() : '' }
 
   #status (): string {
-    const { degraded, ageMs } = metaOf(this.#source)
-    this.#isStale = degraded
-    return eventText('status', { stale: degraded, ageMs } satisfies FollowStatus)
+    this.#isStale = this.#isNodeStale()
+    return eventText('status', { stale: this.#isStale, ageMs: metaOf(this.#source).ageMs } satisfies FollowStatus)
   }
 
   #dueProgress (): string {

@@ -89,10 +89,10 @@ export const CLUSTER_TYPES = {
       '(../how-to/disk-space.md#the-voters-are-nearly-full).',
     advice: 'Free some space on the named voters, or enlarge their disks.',
     cause: ({ voters }: { voters: readonly string[] }) =>
-      `${shortageText(voters)}, so the cluster refuses events, and resources and keys from nodes that do not vote`,
+      `${shortageText(voters)}, so the cluster refuses events, and keeps the remaining space for admins`,
     remedy: ({ voters }) => [
       step(`Free some space on the disk of the data directory of ${someNames(voters)}, or enlarge that disk.`),
-      step('If a producer has filled the log, stop it first. To find it: ', hivemind`log tail`)
+      step('If a producer has filled the log, stop it first. It is the actor in: ', hivemind`log tail -o ndjson`)
     ]
   }),
 

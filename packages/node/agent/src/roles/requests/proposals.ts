@@ -4,12 +4,12 @@
  * The answer to a write is held back until the role's process was sent the state that contains it.
  */
 import { randomBytes } from 'node:crypto'
-import { type ErrorDetails, HivemindError, wallMs } from '@hivemind/base'
+import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/control'
 import type { Answer } from '@hivemind/kernel'
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
-import { encodeEnvelope } from '@hivemind/wire'
 import { actorFor } from '../../audit/actors.ts'
+import { entrySize } from '../../calls/drafts.ts'
 import { AppendQueue } from '../../events/append-queue.ts'
 import { explainError } from '../code/manifest-changes.ts'
 import type { NodeServices } from '../process/node-services.ts'
@@ -161,16 +161,6 @@ function draftOf (
     type: 'role-wrote', version: 1, txid: randomBytes(16).toString('hex'), cause, reason,
     actor: actorFor(author, `role:${role}@${self.name}`), trace: '', session: '', sequence: 0,
     body: { role, member: self.id, fence, fact }
-  }
-}
-
-/** @returns the bytes of its entry, or why it fits into none */
-function entrySize (draft: Draft): number | ErrorDetails {
-  try {
-    return encodeEnvelope({ ...draft, at: wallMs(0) }).length
-  } catch (error) {
-    if (!(error instanceof HivemindError)) throw error
-    return errorFromCode('HIVE_FACT_MALFORMED', `the write does not fit into an entry of the log: ${error.message}`)
   }
 }
 

@@ -35,3 +35,10 @@ t.test('the tunnel of a token outlasts an election but no outage, and one on the
   }
   t.strictSame([lapsedAfter(30), lapsedAfter(31)], [[false, false], [true, false]])
 })
+
+t.test("on a node with a full log, an operator's token only reads what a viewer may", async t => {
+  const node = { clusterStatus: () => ({ leader: { name: 'b' }, isLogFull: true }) }
+  const operator = { permission: 'operator', shown: { token: 'revoked' } }
+  const caller = await new TokenAuthority(node as never, {} as never).callerOf(operator as never, 'role-nodes', 100)
+  t.match(caller, { permission: 'viewer', isCutOff: true })
+})
