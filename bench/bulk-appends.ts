@@ -124,6 +124,10 @@ else {
   console.table(result)
   console.log(loadAverageText())
 }
-for (const { client } of fleet.agents.values()) client.close()
+for (const { client, dataDir } of fleet.agents.values()) {
+  client.close()
+  const lines = readFileSync(join(dataDir, 'agent.log'), 'utf8').split('\n')
+  if (result.lostLeases > 0) console.error(lines.filter(line => line.includes('"level":"warn"')).join('\n'))
+}
 cleanup.run()
 process.exitCode = result.lostLeases === 0 && result.adminFailures === 0 && maxMs < ADMIN_MS_MAX ? 0 : 1
