@@ -13,8 +13,11 @@ import { convergedLogs, readLog } from '../support/logs.ts'
 import { appendNumbers, firstDifference, type Ledger, logErrors, newLedger } from '../support/writers.ts'
 import { type FileSystem, Image } from './disk-image.ts'
 
-/** Free space for a log. It is small, so that segments are small and power cuts also hit their rotation. */
-const ROOM_BYTES = 48 * 1024 * 1024
+/**
+ * Free space for a log. It is small, so that segments are small and power cuts also hit their rotation. Events are
+ * refused on the last quarter of a disk, which is 64 MiB of the smallest XFS.
+ */
+const ROOM_MEGABYTES = { ext4: 48, xfs: 96 } as const
 const MEGABYTES = { ext4: 64, xfs: 320 } as const
 const PAD = 'x'.repeat(2_000)
 const APPENDS = 240
@@ -33,7 +36,7 @@ export async function powerCluster (cleanup: Cleanup, kind: FileSystem, voters: 
   const images = new Map<string, Image>()
   const fleet = new Fleet({}, name => {
     const image = new Image(cleanup, kind, MEGABYTES[kind])
-    image.fill(ROOM_BYTES)
+    image.fill(ROOM_MEGABYTES[kind] * 1024 * 1024)
     images.set(name, image)
     const dataDir = join(image.path, name)
     mkdirSync(dataDir, { mode: 0o700 })
