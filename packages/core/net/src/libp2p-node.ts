@@ -48,7 +48,7 @@ export async function createNode (options: NetOptions, connectionGater: Connecti
     connectionMonitor: { enabled: false, abortConnectionOnPingFailure: false },
     connectionManager: {
       maxConnections: NET_LIMITS.connectionsMax,
-      // These two refuse whoever comes last, also a member. `handshake-queue.ts` has limits that are fair.
+      // These two refuse the newest connection, even that of a member. `handshake-queue.ts` has fair limits.
       inboundConnectionThreshold: Infinity,
       maxIncomingPendingConnections: Infinity,
       inboundUpgradeTimeout: strangerTimeoutMs,

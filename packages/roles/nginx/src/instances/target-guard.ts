@@ -57,7 +57,7 @@ function displacedRoutes ({ row, before, after }: RouteWrite, routes: readonly R
   return routes.filter(route => route.id !== row.id && matchText(route) === matchText(after))
 }
 
-/** A route to a closed service serves, whoever has added it. Unless it is the application's own, it is reported. */
+/** A route to a closed service works for any author. Unless it is the application's own, it is reported. */
 export function unconfirmedService (
   route: Route, view: Pick<View, 'applications' | 'canConfirmServices' | 'targetRule'>
 ): Problem | undefined {
