@@ -13,6 +13,7 @@ const TABLE_MARK = '<!-- From here on, generated from scripts/docs/events-page.t
 /** The compiler reports a type that is missing here. */
 const MEANINGS: Readonly<Record<EntryType, string>> = {
   'event-appended': 'A client appended an event. Readers see it under its own type, with its own payload.',
+  'event-type-removed': 'An admin removed the declaration of an event type.',
   'cluster-created': 'The cluster was founded.',
   'cluster-recovered': 'A restore or a recovery began a new history.',
   'epoch-bumped': 'An admin raised the epoch.',

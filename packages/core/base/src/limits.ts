@@ -75,6 +75,8 @@ export const LIMITS = {
   kindsMax: 256,
   /** Kinds that one role defines. */
   roleKindsMax: 16,
+  /** Declared types of events in a cluster. */
+  eventTypesMax: 1_024,
   /** Secrets, the value of one, and the encrypted values of all: every member has them in memory. */
   secretsMax: 1_000,
   secretBytesMax: 64 * 1024,

@@ -34,10 +34,11 @@ const concernsShutOut = ({ type, body }: Content): boolean =>
   type === 'member-readmitted' || (type === 'epoch-bumped' && Object(body).absent !== undefined)
 
 /** The manifests that an entry gives to roles. */
-function manifestsIn ({ type, body }: Content): ReadonlyArray<Partial<RoleSpec>> {
+export function manifestsIn ({ type, body }: Content): ReadonlyArray<Partial<RoleSpec>> {
   if (type === 'role-enabled' || type === 'role-update-begun') return [Object(body)]
+  if (type !== 'processes-added') return []
   const { enables } = Object(body)
-  return type === 'processes-added' && Array.isArray(enables) ? enables.map(role => Object(role)) : []
+  return Array.isArray(enables) ? enables.map(role => Object(role)) : []
 }
 
 /** Whether an entry is about consumers, or gives a role some. Members of 0.1.5 would store the role without them. */
@@ -67,6 +68,11 @@ function concernsTaskFailover ({ type, body }: Content): boolean {
 
 const TASK_FAILOVER: Addition = { name: 'the failover of tasks', since: '0.1.6', isIn: concernsTaskFailover }
 
+/** Whether an entry declares or numbers events, or enables a role that the SDK of 0.1.6 cannot run. */
+const concernsEventContracts = (entry: Content): boolean =>
+  entry.type === 'event-type-removed' || (entry.type === 'role-wrote' && Object(entry.body).once !== undefined) ||
+  manifestsIn(entry).some(({ sdk, events }) => sdk !== undefined || events !== undefined)
+
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
   readonly name: string
@@ -91,7 +97,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'shutting out absent nodes', since: '0.1.4', isIn: concernsShutOut },
   { name: 'a role that consumes events', since: '0.1.6', isIn: concernsConsumers },
   TASK_FAILOVER,
-  RULE_OWNERS
+  RULE_OWNERS,
+  { name: 'a role with defineEvent, a store or a short definition', since: '0.1.7', isIn: concernsEventContracts }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

@@ -28,7 +28,10 @@ export interface Outcome {
    * approval denied its join request.
    */
   readonly error: ErrorDetails | null
-  /** For a repeated command of a session: the first answer, which `error` repeats as well. Nothing changed. */
+  /**
+   * For a repeated command of a session: the first answer, which `error` repeats as well. For a repeated numbered event
+   * it is this entry, since the place of the first one is not kept. Nothing changed.
+   */
   readonly repeats: SessionAnswer | null
   readonly changes: readonly Change[]
 }

@@ -161,6 +161,37 @@ export const errors = defineErrors({
     'The consumer cannot go to this place in the log.',
     'See where it is: hivemind role show NAME. See the possible places: hivemind role seek --help.'
   ),
+  HIVE_EVENT_INVALID: invalid(
+    'The payload does not match the schema of its event type.',
+    'Correct the field that the message names. See the schema: hivemind event-type show TYPE.'
+  ),
+  HIVE_EVENT_FORBIDDEN: {
+    about: 'The declaration of the event type does not allow this author.',
+    hint: 'See who may append it: hivemind event-type show TYPE. To use a token: hivemind auth login.',
+    exit: 4, status: 403, ...FINAL
+  },
+  HIVE_EVENT_GAP: conflict(
+    'A role appended a numbered event whose predecessor is not in the log.',
+    'Number the events without gaps, starting after context.lastSequence.'
+  ),
+  HIVE_EVENT_TYPE_UNKNOWN: missing('No role has declared this event type.', 'List them: hivemind event-type list.'),
+  HIVE_EVENT_TYPE_TAKEN: conflict(
+    'Another role has declared this event type.',
+    'Leave it out of "events", and list it only where the role consumes or proposes it. If the other role is gone: ' +
+      'hivemind event-type remove TYPE.'
+  ),
+  HIVE_EVENT_TYPE_NARROWED: conflict(
+    'The new schema of an event type refuses payloads that the present one accepts.',
+    'Make new fields optional or give them a default. For any other change, declare a type with a new name.'
+  ),
+  HIVE_EVENT_TYPE_IN_USE: conflict(
+    'An enabled role declares this event type.',
+    'Disable that role first, or update it to a version without the type.'
+  ),
+  HIVE_EVENT_TYPE_LIMIT: conflict(
+    'The cluster has too many declared event types.',
+    'Remove unused ones: hivemind event-type remove TYPE.'
+  ),
   HIVE_MEMBER_DRAINING: conflict(
     'The member is draining and gets no new work.',
     'Choose another member, or cancel the drain: hivemind node drain NAME --undo.'

@@ -16,9 +16,18 @@ export {
   TOKEN_KIND,
   type TokenPermission
 } from './access/tokens.ts'
+export { checkDeclaredEvent } from './cluster/event-checks.ts'
 export { EVENT_NAME, eventIn } from './cluster/events.ts'
 export { lostMembers, nextLineage } from './cluster/recovery.ts'
-export { checkUnderstood, everyoneRuns, type HeldBack, heldBack, heldBackCapabilities, isTooOld } from './compat.ts'
+export {
+  checkUnderstood,
+  everyoneRuns,
+  type HeldBack,
+  heldBack,
+  heldBackCapabilities,
+  isTooOld,
+  manifestsIn
+} from './compat.ts'
 export { NOT_RUN_NOTE, resolveJobTask } from './cron/jobs.ts'
 export { GRACE_MS, jitterOf, nextCronTick } from './cron/next-tick.ts'
 export { lastFinished, runsIn } from './cron/runs.ts'
@@ -26,9 +35,12 @@ export type * from './effect.ts'
 export type * from './entries/consumers.ts'
 export type * from './entries/cron.ts'
 export type * from './entries/envelope.ts'
+export type * from './entries/events.ts'
 export type * from './entries/processes.ts'
 export * from './entries/tasks.ts'
 export { errorFromCode, errorOf, errors } from './errors.ts'
+export { declaredBy } from './events/declarations.ts'
+export { highWaterMark } from './events/high-water-marks.ts'
 export { type JournalPosition, recordChange, resourcesSince } from './indexes/change-journal.ts'
 export { childrenOf } from './indexes/child-index.ts'
 export { claimsOf } from './indexes/key-spelling.ts'
@@ -37,6 +49,7 @@ export { isDraining } from './members/drain.ts'
 export { checkAdmission, checkTokenApproval } from './members/join-requests.ts'
 export { admittingToken, isTokenSpent } from './members/join-tokens.ts'
 export { dataObservers, dataOn, hasData } from './members/node-data.ts'
+export { NODE_EVENT_BY_ENTRY, nodeEventsIn, withNodeEvents } from './members/node-events.ts'
 export { replacedMember } from './members/replacement.ts'
 export { isShutOut, readmissionId, readmissionRequests } from './members/shut-out.ts'
 export { precheck } from './precheck.ts'
@@ -47,7 +60,7 @@ export {
 export { withUsualKeys, withUsualSpelling } from './registry/new-keys.ts'
 export { KEY } from './registry/shape.ts'
 export { holderText, keysOf, nameKey } from './registry/unique-keys.ts'
-export { consumerAt, declaredConsumers } from './roles/consumers.ts'
+export { consumerAt, declaredConsumers, isLatecomer } from './roles/consumers.ts'
 export { adoptedKind } from './roles/kind-adoption.ts'
 export { withDroppedFields } from './roles/kind-versions.ts'
 export { checkRoleKinds, isSameSchema } from './roles/kinds.ts'
@@ -85,7 +98,7 @@ export {
 } from './tasks/queue-order.ts'
 export { result as taskResult } from './tasks/shape.ts'
 export { canRetryTask, isLeftBehind, isLostTask, selectHolders } from './tasks/tasks.ts'
-export { readEntry, validate } from './validation.ts'
+export { isEntryType, readEntry, validate } from './validation.ts'
 export {
   checkAsker, checkRemoteAsker, checkVoterOnly, checkWriter, limitsMembers, mayHold, mayInherit
 } from './write-rights.ts'

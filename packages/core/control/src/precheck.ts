@@ -6,7 +6,7 @@
 import type { ErrorDetails } from '@hivemind/base'
 import { checkEpochBumped } from './cluster/epochs.ts'
 import { checkClusterRecovered } from './cluster/recovery.ts'
-import { checkUnderstood } from './compat.ts'
+import { checkUnderstood, manifestsIn } from './compat.ts'
 import { checkCronAdded, checkCronExists, checkCronTicked } from './cron/jobs.ts'
 import type { CronBodies } from './entries/cron.ts'
 import type { Draft, KnownEnvelope } from './entries/envelope.ts'
@@ -14,6 +14,7 @@ import type { ProcessBodies } from './entries/processes.ts'
 import type { SecretBodies } from './entries/secrets.ts'
 import type { TaskBodies } from './entries/tasks.ts'
 import { errorOf } from './errors.ts'
+import { checkEventTypeRemoved, declaredBy } from './events/declarations.ts'
 import { checkMemberMoved, checkMemberRenamed, checkMemberTagged } from './members/attributes.ts'
 import { checkMemberDrained } from './members/drain.ts'
 import { checkMemberFailed, checkMemberReturned } from './members/failures.ts'
@@ -38,7 +39,7 @@ import { checkSettingChanged } from './settings.ts'
 import type { Control } from './state.ts'
 import { checkTaskBegun, checkTaskReported } from './tasks/attempts.ts'
 import { checkTaskAdded, checkTaskCancelled, checkTaskRetried } from './tasks/tasks.ts'
-import { readDraft } from './validation.ts'
+import { isEntryType, readDraft } from './validation.ts'
 
 /**
  * The leader's check of a proposal, so that a command that would be refused costs no entry.
@@ -53,9 +54,17 @@ export function precheck (control: Control, draft: Draft): ErrorDetails | null {
     checkUnderstood(control, draft) ??
     checkSessionWindow(control, draft) ??
     checkReserved(control, entry) ??
+    checkEventNames(entry) ??
     checkEntry(control, entry) ??
     checkSpelling(control, entry)
   )
+}
+
+/** Later releases add types of entries, so this is not checked when an entry is applied. */
+function checkEventNames (entry: KnownEnvelope): ErrorDetails | null {
+  const taken = manifestsIn(entry).flatMap(declaredBy).find(({ type }) => isEntryType(type))
+  if (taken === undefined) return null
+  return errorOf('HIVE_FACT_MALFORMED', `${taken.type} is a type of the cluster's own entries, so no role can declare it`)
 }
 
 /** @returns why an entry cannot be applied to the current state; null when it can */
@@ -97,6 +106,7 @@ export function checkEntry (control: Control, entry: KnownEnvelope): ErrorDetail
     case 'role-wrote': return checkRoleWrote(control, entry.body) ?? checkEntry(control, writtenEntry(entry))
     case 'consumer-checkpointed': return checkConsumerCheckpointed(control, entry.body)
     case 'consumer-moved': return checkConsumerMoved(control, entry.body)
+    case 'event-type-removed': return checkEventTypeRemoved(control, entry.body)
     default: return checkWorkEntry(control, entry)
   }
 }

@@ -8,7 +8,7 @@ const emptyTables = (): Pick<Control, Table> => ({
   members: new Map(), tombstones: new Map(), failures: new Map(), tokens: new Map(), requests: new Map(),
   kinds: new Map(), resources: new Map(), keys: new Map(), settings: new Map(), roles: new Map(), grants: new Map(),
   tasks: new Map(), ledger: new Map(), jobs: new Map(), releases: new Map(), secretKeys: new Map(),
-  secrets: new Map(), consumers: new Map()
+  secrets: new Map(), consumers: new Map(), eventTypes: new Map(), marks: new Map()
 })
 
 export function start (): Control {

@@ -17,7 +17,7 @@ import type { Control, EpochChange, Resource, Session } from './state.ts'
 
 export const TABLES = [
   'members', 'tombstones', 'failures', 'tokens', 'requests', 'resources', 'keys', 'settings', 'roles', 'grants',
-  'tasks', 'ledger', 'jobs', 'kinds', 'releases', 'secretKeys', 'secrets', 'consumers'
+  'tasks', 'ledger', 'jobs', 'kinds', 'releases', 'secretKeys', 'secrets', 'consumers', 'eventTypes', 'marks'
 ] as const
 export type Table = (typeof TABLES)[number]
 type RecordOf<Name extends Table> = Control[Name] extends Map<infer _Key, infer Value> ? Value : never

@@ -4,10 +4,11 @@
  * Pure. Nodes that have applied the same entries have equal states, which `hash` compares. All records below are stored
  * in snapshots and hashed, so their fields must not be renamed.
  */
-import type { ClusterId, Epoch, Fingerprint, Index, NodeId, Tags, Term, WallMs } from '@hivemind/base'
+import type { ClusterId, Epoch, EventAuthor, Fingerprint, Index, NodeId, Tags, Term, WallMs } from '@hivemind/base'
 import type { Checkpoint } from './entries/consumers.ts'
 import type { CatchUp, JobTask } from './entries/cron.ts'
 import type { Accuser, Claim, RoleSource, RoleSpec, TokenProof } from './entries/envelope.ts'
+import type { HighWaterMark } from './entries/events.ts'
 import type { Target } from './entries/tasks.ts'
 import type { ChangeJournal } from './indexes/change-journal.ts'
 import type { Answers } from './session-answers.ts'
@@ -144,6 +145,19 @@ export interface Kind {
   readonly changedAt: WallMs
 }
 
+/** A declared type of events (events/declarations.ts). */
+export interface EventType {
+  /** Its name. */
+  readonly id: string
+  readonly role: string
+  readonly schema: Schema
+  /** Fingerprints of the latest schemas that the role has declared, to which it may roll back. */
+  readonly versions: readonly string[]
+  /** The author of every event after `sinceIndex` was checked. Absent if every node may append it. */
+  readonly restriction?: { readonly needs: EventAuthor, readonly sinceIndex: Index }
+  readonly declaredIndex: Index
+}
+
 /** A unique key and its holder: a resource, or any text. */
 export interface KeyClaim {
   /** The key itself. */
@@ -217,6 +231,8 @@ export interface Consumer {
   /** The entry that moved it last, or else started it, and the target of that move. */
   readonly movedIndex: Index
   readonly target: Index | null
+  /** That move skips the target alone. */
+  readonly skips?: true
   /** The entries of the restores and recoveries since it first appeared. */
   readonly recoveries: readonly Index[]
   /** Whether no admin has moved it since the last of them. If it has a store, it waits for that. */
@@ -269,6 +285,8 @@ export interface Control {
   readonly roles: Map<string, Role>
   readonly grants: Map<string, Grant>
   readonly consumers: Map<string, Consumer>
+  readonly eventTypes: Map<string, EventType>
+  readonly marks: Map<string, HighWaterMark>
   readonly tasks: Map<string, Task>
   readonly ledger: Map<string, LedgerRow>
   readonly jobs: Map<string, CronJob>

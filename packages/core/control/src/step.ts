@@ -16,6 +16,8 @@ import type { ProcessBodies } from './entries/processes.ts'
 import type { SecretBodies } from './entries/secrets.ts'
 import type { TaskBodies } from './entries/tasks.ts'
 import { errorFromCode, errorOf } from './errors.ts'
+import { applyEventTypeRemoved } from './events/declarations.ts'
+import { advanceMark } from './events/high-water-marks.ts'
 import type { CommittedEntry } from './input.ts'
 import { applyMemberMoved, applyMemberRenamed, applyMemberTagged } from './members/attributes.ts'
 import { applyMemberDrained } from './members/drain.ts'
@@ -91,14 +93,19 @@ function applyOnce (control: Control, { session, sequence }: Envelope, apply: ()
   const lost = checkSessionWindow(control, { session, sequence })
   if (lost !== null) return result(lost)
   const first = apply()
-  const { appliedIndex: index, appliedTerm: term, epoch } = control
-  rememberAnswer(control, session, sequence, { index, term, epoch, code: first.error?.code ?? '' })
+  rememberAnswer(control, session, sequence, presentAnswer(control, first.error))
   return first
 }
+
+const presentAnswer = ({ appliedIndex, appliedTerm, epoch }: Control, error: ErrorDetails | null): SessionAnswer =>
+  ({ index: appliedIndex, term: appliedTerm, epoch, code: error?.code ?? '' })
 
 function applyChecked (control: Control, kind: CommittedEntry['kind'], entry: KnownEnvelope): Result {
   const error = checkEntryKind(kind, entry) ?? checkEntry(control, entry)
   if (error !== null) return result(error)
+  const obstacle = entry.type === 'role-wrote' ? advanceMark(control, entry.body) : null
+  if (obstacle === 'repeated') return { ...result(null), repeats: presentAnswer(control, null) }
+  if (obstacle !== null) return result(obstacle)
   recordAdditions(control, entry, control.appliedIndex)
   if (entry.type !== 'join-approved') return result(null, applyEntry(control, entry))
   return { ...applyJoinApproved(control, entry, control.appliedIndex), repeats: null }
@@ -150,6 +157,7 @@ function applyEntry (control: Control, entry: Exclude<KnownEnvelope, { type: 'jo
     case 'event-appended': return applyEventAppended(control)
     case 'consumer-checkpointed': return applyConsumerCheckpointed(control, entry.body)
     case 'consumer-moved': return applyConsumerMoved(control, entry.body, at)
+    case 'event-type-removed': return applyEventTypeRemoved(control, entry.body)
     default: return applyWorkEntry(control, entry, at)
   }
 }

@@ -13,6 +13,7 @@ import {
   ACCUSERS_MAX, either, exactly, isObject, listOf, oneOf, type Shape, text, type Wrong, whole, wrongField
 } from './entries/shape.ts'
 import { errorOf } from './errors.ts'
+import * as events from './events/shape.ts'
 import * as registry from './registry/shape.ts'
 import * as roles from './roles/shape.ts'
 import * as secrets from './secrets/shape.ts'
@@ -102,11 +103,14 @@ export const SHAPES: { readonly [Type in EntryType]: Shape } = {
   'secret-set': secrets.set,
   'secret-resealed': secrets.resealed,
   'secret-removed': secrets.removed,
+  'event-type-removed': { type: events.type },
   'event-appended': {
     event: text(EVENT_NAME, 'a letter, and up to 127 letters, digits, dots, slashes, dashes and underscores'),
     payload: shape.present
   }
 }
+
+export const isEntryType = (name: string): boolean => Object.hasOwn(SHAPES, name)
 
 /** The fields around the body. Decoding limits them too, but the leader must know before it encodes the entry. */
 const AROUND: Shape = {
@@ -122,7 +126,7 @@ const AROUND: Shape = {
 
 /** @returns the entry, an error when it is malformed, or `unknown` for a type or version of a later release */
 export function readEntry (envelope: Envelope): KnownEnvelope | ErrorDetails | 'unknown' {
-  if (!Object.hasOwn(SHAPES, envelope.type) || envelope.version !== VERSION) return 'unknown'
+  if (!isEntryType(envelope.type) || envelope.version !== VERSION) return 'unknown'
   const entry = envelope as KnownEnvelope
   return checkEnvelope(entry) ?? checkBody(entry.type, entry.body) ?? entry
 }

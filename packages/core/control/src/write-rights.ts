@@ -7,9 +7,11 @@
  */
 import type { ErrorDetails, NodeId, WallMs } from '@hivemind/base'
 import { isPrivileged, isProtected, kindIn, touchesAdminKind } from './access/protected-kinds.ts'
+import { checkDeclaredEvent } from './cluster/event-checks.ts'
 import { everyoneRuns } from './compat.ts'
 import type { Draft, EntryBodies, EntryType, } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
+import { declaredBy } from './events/declarations.ts'
 import { mayRunOn } from './roles/placement.ts'
 import { settingOf } from './settings.ts'
 import type { Control, JoinRequest, Role } from './state.ts'
@@ -44,9 +46,13 @@ const MEMBERSHIP_EVENTS: ReadonlySet<string> = new Set(['token-created', 'member
 const writesAny = ({ proposes: { resources, events } }: Role, isOne: (kind: string) => boolean): boolean =>
   resources.some(kind => kind === '*' || isOne(kind)) || events.some(event => MEMBERSHIP_EVENTS.has(event))
 
+/** Root on a holder can append whatever the role declares. */
+const ownsRestrictedEvents = (role: Role): boolean =>
+  declaredBy(role).some(({ needs }) => needs === 'operator' || needs === 'admin')
+
 /** Whether a role manages others, as one that creates machines or admits users does. */
 const managesOthers = (control: Pick<Control, 'roles'>, role: Role): boolean =>
-  writesAny(role, kind => isPrivileged(control, kind))
+  writesAny(role, kind => isPrivileged(control, kind)) || ownsRestrictedEvents(role)
 
 /**
  * Whether a member may hold a role. One that lets nodes join only works on voters; one that manages machines or users
@@ -55,7 +61,8 @@ const managesOthers = (control: Pick<Control, 'roles'>, role: Role): boolean =>
 export function mayHold (
   control: Pick<Control, 'roles' | 'voters' | 'settings' | 'epochs'>, role: Role, member: NodeId
 ): boolean {
-  if (!limitsMembers(control) || !managesOthers(control, role) || control.voters.includes(member)) return true
+  const isLimited = limitsMembers(control) ? managesOthers(control, role) : ownsRestrictedEvents(role)
+  if (!isLimited || control.voters.includes(member)) return true
   if (role.proposes.events.some(event => MEMBERSHIP_EVENTS.has(event))) return false
   return role.members.length > 0 || role.selector !== undefined
 }
@@ -65,8 +72,10 @@ export function mayHold (
  * @returns why a member may not write it; null when it may
  */
 export function checkWriter (control: Control, writer: NodeId, entry: Draft, now: WallMs): ErrorDetails | null {
-  if (control.voters.includes(writer) || !limitsMembers(control)) return null
-  return mayWrite(control, writer, entry, now) ? null : denied(control, writer, `write an entry of type ${entry.type}`)
+  const isPermitted =
+    control.voters.includes(writer) || !limitsMembers(control) || mayWrite(control, writer, entry, now)
+  if (isPermitted) return checkDeclaredEvent(control, writer, entry)
+  return denied(control, writer, `write an entry of type ${entry.type}`)
 }
 
 const denied = (control: Pick<Control, 'members'>, member: NodeId, wish: string): ErrorDetails => errorOf(
@@ -82,7 +91,7 @@ export const checkVoterOnly = (control: Members, member: NodeId, wish: string): 
 /** @returns why the role on another node does not change anything for a member; null when it may */
 export function checkAsker (control: Members & Pick<Control, 'roles'>, asker: NodeId, id: string): ErrorDetails | null {
   const role = control.roles.get(id)
-  return role === undefined || !writesAny(role, kind => isProtected(control, kind))
+  return role === undefined || !(writesAny(role, kind => isProtected(control, kind)) || ownsRestrictedEvents(role))
     ? null
     : checkVoterOnly(control, asker, `have role ${id} change anything`)
 }

@@ -201,6 +201,7 @@ const emptyRequests = () => ({
   inFlight: new Map(),
   heldRequests: [],
   eventQueue: emptyEventQueue(),
+  declarationIndex: 0,
   pendingReads: new Map(),
   readsSeen: new Map(),
   pendingProposals: new Map(),

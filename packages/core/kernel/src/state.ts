@@ -217,6 +217,8 @@ export interface Kernel {
   /** Leader: requests that can only be checked after the term's first entry is applied. */
   heldRequests: LeaderRequest[]
   eventQueue: EventQueue
+  /** Leader: the last entry that may change a declared type of events. Events wait until it is applied. */
+  declarationIndex: number
   /** Leader: ReadIndex rounds, and proposals that Raft has not accepted yet, by Raft's number for them. */
   readonly pendingReads: Map<number, LeaderRequest & { readonly lastReadTicks: number | null }>
   /** Leader: when each member's last read arrived. */

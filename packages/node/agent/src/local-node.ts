@@ -1,7 +1,7 @@
 /** Implements `LocalNode` (status/local-node.ts), through which the API uses the parts of a running agent. */
 
 import { HivemindError, type NodeId } from '@hivemind/base'
-import { type ControlSnapshot, precheck } from '@hivemind/control'
+import { type ControlSnapshot, checkDeclaredEvent, precheck } from '@hivemind/control'
 import { type FactsView, type Feed, factsOf, isReplica } from '@hivemind/feed'
 import {
   brokenLinks, clusterStatus, type Kernel, shutOutReporter, votersShortOfSpace, workingLeader
@@ -70,7 +70,8 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
     votersShortOfSpace: () => votersShortOfSpace(kernel),
     control: () => runtime.control(),
     brokenLinks: () => brokenLinks(kernel), workingLeader: () => workingLeader(kernel),
-    precheck: draft => precheck(runtime.control(), draft), monitor: parts.monitor,
+    precheck: draft => precheck(runtime.control(), draft) ?? checkDeclaredEvent(runtime.control(), kernel.self, draft),
+    monitor: parts.monitor,
     roleStatus: (...query) => parts.roles.status(...query),
     roleCleanupProblem: name => parts.roles.cleanupProblem(name),
     examineRole: role => parts.roles.examine(role), roleCode: parts.roles.code,

@@ -4,7 +4,8 @@
  *
  * There is no process and no agent, but the runner is the one that runs in production.
  */
-import { HivemindError } from '@hivemind/base'
+import { HivemindError, type Numbering } from '@hivemind/base'
+import { FOLLOW_UP_REQUEST, SEQUENCE_REQUEST } from './context/appends.ts'
 import { MEMBERSHIP_REQUEST } from './context/membership.ts'
 import {
   ADDRESSES_REQUEST, type ClusterProblems, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SILENCE_REQUEST,
@@ -23,10 +24,12 @@ import { traceErrors } from './failures/tracing.ts'
 import {
   AgentDouble, answerMembership, type CauseAndReason, causeAndReason, eventsIn, SecretsDouble, withoutReadiness
 } from './harness/agent-double.ts'
+import { ContractsDouble } from './harness/contracts-double.ts'
 import { FailureWatch, keepStack } from './harness/failure-watch.ts'
 import { type Delivered, LogDouble } from './harness/log-double.ts'
 import { RegistryDouble } from './harness/registry-double.ts'
 import { SentRows } from './harness/sent-rows.ts'
+import type { EventType, NewPayloadOf } from './kinds/event-type.ts'
 import type { Metric } from './monitoring/metrics.ts'
 import type { CheckedProblem } from './monitoring/problems.ts'
 import type { AskTerms } from './protocol/messages.ts'
@@ -76,6 +79,7 @@ export class Harness {
   #runner: Runner
   readonly #registry: RegistryDouble
   readonly #secrets: SecretsDouble
+  readonly #contracts: ContractsDouble
   readonly #log: LogDouble
   #writeError: { readonly code: string, readonly message: string } | null = null
   #isWritten = false
@@ -94,7 +98,8 @@ export class Harness {
     this.#state = { self, members: [], resources: [], feeds: [], degraded: false, capabilities: role.manifest.performs }
     this.#registry = new RegistryDouble(role.manifest)
     this.#secrets = new SecretsDouble(secrets)
-    this.#log = new LogDouble(role.consumers ?? {})
+    this.#contracts = new ContractsDouble(role)
+    this.#log = new LogDouble(role.consumers ?? {}, this.#contracts.restrictions)
     this.#runner = this.#start()
   }
 
@@ -127,9 +132,23 @@ export class Harness {
     return this
   }
 
-  /** Append an event, as a client does. Consumers get it with the next `deliver`, like the role's own events. */
-  append (type: string, payload: unknown = null): LoggedEvent {
+  /**
+   * Append an event, as an author with the needed permission does, or as the cluster does for a node. Consumers get it
+   * with the next `deliver`, like the role's own events.
+   *
+   * @throws {HivemindError} HIVE_EVENT_INVALID if the payload fails the schema of a type from `defineEvent`
+   */
+  append<Of extends EventType> (type: Of, payload: NewPayloadOf<Of>): LoggedEvent
+  append (type: string, payload?: unknown): LoggedEvent
+  append (of: EventType | string, payload: unknown = null): LoggedEvent {
+    const type = typeof of === 'string' ? of : of.type
+    this.#contracts.checkPayload(type, payload)
     return this.#log.append(++this.#index, type, payload, `person:test@${this.#self.name}`)
+  }
+
+  /** The payloads of all events of a type that have taken effect, in order. */
+  appended<Of extends EventType> ({ type }: Of): ReadonlyArray<NewPayloadOf<Of>> {
+    return this.#log.payloadsOf(type) as Array<NewPayloadOf<Of>>
   }
 
   /**
@@ -288,6 +307,8 @@ export class Harness {
         if (name === SECRET_REQUEST) return this.#secrets.read(input)
         if (name === SECRET_WRITE_REQUEST) return this.#secrets.write(input)
         if (name === EVENTS_REQUEST) return eventsIn(this.written, input)
+        if (name === SEQUENCE_REQUEST) return this.#contracts.lastSequence(input)
+        if (name === FOLLOW_UP_REQUEST) return this.#contracts.lastFollowUp(input)
         if (name === MEMBERSHIP_REQUEST) return this.#changeMembers(input)
         if (name !== 'broadcast') return await this.#agent.answer(name, input)
         return this.broadcasts.push(structuredClone(input) as Harness['broadcasts'][number])
@@ -315,9 +336,9 @@ export class Harness {
 
   #proposeAll (input: BatchInput, request: string): BatchAnswer {
     const fence = this.#fence ?? 0
-    return input.facts.map(({ cause = input.cause, reason, ...fact }) => {
+    return input.facts.map(({ cause = input.cause, reason, once, ...fact }) => {
       try {
-        if (request === BATCH_REQUEST) return this.#propose({ fence, fact, ...causeAndReason(cause, reason) })
+        if (request === BATCH_REQUEST) return this.#propose({ fence, fact, ...causeAndReason(cause, reason) }, once)
         this.#registry.copy().write(structuredClone(fact), this.#state.resources)
         return { index: this.#index, term: 0, epoch: 0 }
       } catch (error) {
@@ -327,7 +348,7 @@ export class Harness {
     })
   }
 
-  #propose (one: Written): LogPosition {
+  #propose (one: Written, once?: Numbering): LogPosition & { readonly repeated?: true } {
     const { fence, fact } = one
     if (fence !== this.#fence) {
       this.refused.push(one)
@@ -337,11 +358,13 @@ export class Harness {
     const error = this.#writeError === null ? null : errorFrom(this.#writeError.code, this.#writeError.message)
     if (error !== null && !this.#isWritten) throw new HivemindError(error)
     const resources = this.#registry.write(structuredClone(fact), this.#state.resources)
+    if (fact.type === 'event-appended' && !this.#contracts.admit(fact.body.event, fact.body.payload, once))
+      return { index: this.#index, term: 1, epoch: 1, repeated: true }
     this.written.push(one)
     const place = { index: ++this.#index, term: 1, epoch: 1 }
     if (fact.type === 'event-appended') {
       const actor = `role:${this.#role.manifest.name}@${this.#self.name}`
-      this.#log.append(place.index, fact.body.event, fact.body.payload ?? null, actor)
+      this.#contracts.advance(this.#log.append(place.index, fact.body.event, fact.body.payload ?? null, actor), once)
     }
     if (resources !== this.#state.resources) {
       this.#state = { ...this.#state, resources }

@@ -6,6 +6,10 @@ export {
   type RaisedProblem, remedyText, type ScopeGrant, type Selector, type Severity, type Step, selects, shellLine, step,
   type Table, type TableRow, type Tags, type TokenScope, withPort
 } from '@hivemind/base'
+export { inPostgres, type PostgresSql } from './consumers/postgres.ts'
+export { inSqlite } from './consumers/sqlite.ts'
+export type { EventHandler, StoreOptions } from './consumers/store.ts'
+export type { Appended, AppendOptions } from './context/appends.ts'
 export type { ActionContext, Context } from './context/context.ts'
 export type { JoinTokenOptions, Membership, NewJoinToken, RoleOnNode } from './context/membership.ts'
 export type { ProcessControl, ProcessStatus } from './context/programs.ts'
@@ -19,13 +23,16 @@ export {
   type Receive, requireApp, unmetInput
 } from './definition/asks.ts'
 export type { CommandInput } from './definition/commands.ts'
-export type { Consumer, ConsumerContext, EventOf, LoggedEvent } from './definition/consumers.ts'
+export type { ApplyContext, Consumer, ConsumerContext, EventOf, LoggedEvent, Stored } from './definition/consumers.ts'
 export {
   type ConfigCheck, defineRole, type Role, type RoleDefinition, type Sample, type TrackingRoleDefinition
 } from './definition/definition.ts'
 export type { Action, ReleaseReason, ResourceVerdict, ResourceWrite, Sleep } from './definition/hooks.ts'
 export type { ProposedChange } from './definition/losses.ts'
 export type { ProgramInput } from './definition/program.ts'
+export {
+  defineEvent, type EventType, type NewPayloadOf, NODE_FAILED, NODE_JOINED, NODE_LEFT, NODE_RETURNED, type PayloadOf
+} from './kinds/event-type.ts'
 export { type DefinitionOf, defineKind, type InputOf, type Kind } from './kinds/kind.ts'
 export type { ResourceOf } from './kinds/typed-rows.ts'
 export type { Manifest } from './manifest/manifest.ts'

@@ -1,5 +1,6 @@
 /** `@hivemind/role/protocol`: the part of the SDK that the agent uses to talk to role processes. */
 export * from './compat.ts'
+export { FOLLOW_UP_REQUEST, followUpRequest, SEQUENCE_REQUEST, sequenceRequest } from './context/appends.ts'
 export {
   MEMBERSHIP_REQUEST, membershipRequest, NEEDS_REQUEST, type NewJoinToken, needsRequest, type RoleOnNode
 } from './context/membership.ts'
@@ -34,7 +35,7 @@ export { oneLine, parseNodeProblems, parseProblems } from './monitoring/problems
 export { ADMISSION, type Admission, type AdmissionInput } from './protocol/admission.ts'
 export { clockOffsetOf } from './protocol/agent-clock.ts'
 export { bootMs } from './protocol/boot-clock.ts'
-export type { ConsumerCall, ConsumerOutcome } from './protocol/consumers.ts'
+export type { ConsumerCall, ConsumerOutcome, Restriction } from './protocol/consumers.ts'
 export * from './protocol/messages.ts'
 export { NdjsonStream } from './protocol/ndjson.ts'
 export * from './protocol/progress.ts'

@@ -77,10 +77,10 @@ t.test('a fact with an invalid name is refused by name, and none is published', 
   await cluster.stop()
 })
 
-t.test('a definition without a needed part is refused by name', async t => {
+t.test('a part of the wrong type is refused by name', async t => {
   const whole = { name: 'a', version: '1.0.0', holders: 'one', config: z.object({}), select: () => 0, reconcile () {} }
   for (const field of ['config', 'select', 'reconcile'])
-    t.throws(() => defineRole({ ...whole, [field]: undefined } as never), {
+    t.throws(() => defineRole({ ...whole, [field]: 5 } as never), {
       code: 'HIVE_ROLE_MANIFEST',
       message: field
     })

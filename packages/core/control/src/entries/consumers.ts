@@ -9,6 +9,10 @@ export interface ConsumerSpec {
   readonly from: 'now' | 'oldest'
   /** Whether the role keeps the position in a store of its own. */
   readonly resumes: boolean
+  /** Since 0.1.7: its store is also asked for the position while there are no events. */
+  readonly rechecks?: true | undefined
+  /** Since 0.1.7: it has a store of the SDK, which takes over no position from an earlier version of the consumer. */
+  readonly startsEmpty?: true | undefined
 }
 
 /** How far a consumer has come. No event between `applied` and `scanned` is left to deliver. */
@@ -37,5 +41,7 @@ export interface ConsumerBodies {
     readonly member: NodeId | ''
     /** The entry after which it goes on; null for the position in its store. */
     readonly target: Index | null
+    /** Since 0.1.7: it skips the target alone, and still gets earlier events that its store has lost meanwhile. */
+    readonly skips?: true
   }
 }

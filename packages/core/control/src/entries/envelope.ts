@@ -4,9 +4,10 @@
  * Pure. Types are past participles, because the log records what happened. An entry of an unknown type stays in the log
  * and is counted, and changes nothing else.
  */
-import type { ClusterId, Epoch, Index, NodeId, Tags, WallMs } from '@hivemind/base'
+import type { ClusterId, Epoch, Index, NodeId, Numbering, Tags, WallMs } from '@hivemind/base'
 import type { ConsumerBodies, ConsumerSpec } from './consumers.ts'
 import type { CronBodies } from './cron.ts'
+import type { RoleEvents, WithNodeEvents } from './events.ts'
 import type { ProcessBodies, ProcessTemplate } from './processes.ts'
 import type { Protections } from './protections.ts'
 import type { SecretBodies } from './secrets.ts'
@@ -92,6 +93,10 @@ export interface RoleSpec {
   readonly protects?: Protections
   /** Since 0.1.6; absent for none. */
   readonly consumes?: readonly ConsumerSpec[]
+  /** Since 0.1.7; absent for none. */
+  readonly events?: RoleEvents
+  /** Present if its code uses a part of the SDK that this release has added. */
+  readonly sdk?: '0.1.7'
 }
 
 /**
@@ -149,15 +154,15 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
     /** The new node replaces the unreachable member of its name, which is removed with the approval. */
     readonly replaces?: true
   }
-  'join-approved': {
+  'join-approved': WithNodeEvents & {
     readonly request: string
     readonly by: 'token' | 'operator'
     /** The member that it replaces was never ready, so the token that admitted that one gets its use back. */
     readonly neverReady?: true
   }
   'join-denied': { readonly request: string, readonly code: string, readonly message: string }
-  'member-left': { readonly member: NodeId }
-  'member-removed': {
+  'member-left': WithNodeEvents & { readonly member: NodeId }
+  'member-removed': WithNodeEvents & {
     readonly member: NodeId
     /** Only if the member is still unreachable since that entry (automatic removal by the leader). */
     readonly failed?: Index
@@ -165,7 +170,7 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
     readonly neverReady?: true
   }
   /** A failure quorum: more than half of the observers that the leader can hear cannot reach the member. */
-  'member-failed': {
+  'member-failed': WithNodeEvents & {
     readonly member: NodeId
     readonly incarnation: number
     /** Observers that the leader could hear. */
@@ -175,7 +180,7 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
     readonly stopped?: true
   }
   /** The member is heard again, at a higher incarnation. */
-  'member-returned': { readonly member: NodeId, readonly incarnation: number }
+  'member-returned': WithNodeEvents & { readonly member: NodeId, readonly incarnation: number }
   /** A member has new addresses, signed by itself (members/attributes.ts). */
   'member-moved': {
     readonly member: NodeId
@@ -198,7 +203,7 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
    * A forced configuration by an operator, after the quorum was lost for ever. It is written to one disk and never
    * proposed. The entry before it makes `survivor` the only voter. `plan` is the SHA-256 of the recovery plan.
    */
-  'cluster-recovered': {
+  'cluster-recovered': WithNodeEvents & {
     readonly how: 'recovery' | 'restore'
     readonly plan: string
     /** The epoch that ends, and the lineage that starts. */
@@ -253,9 +258,18 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
     readonly member: NodeId
     readonly fence: Index
     readonly fact: RoleWrite
+    /** Since 0.1.7: the event takes effect only once under this number. */
+    readonly once?: Numbering
   }
   /** An event of a client: a name and any JSON. */
-  'event-appended': { readonly event: string, readonly payload: unknown }
+  'event-appended': {
+    readonly event: string
+    readonly payload: unknown
+    /** Since 0.1.7, for a restricted type: the permission of the caller, as the serving node has verified it. */
+    readonly permission?: string
+  }
+  /** An admin removes the declaration of a type of events, which no enabled role has any more. */
+  'event-type-removed': { readonly type: string }
 }
 export type EntryType = keyof EntryBodies
 

@@ -22,7 +22,7 @@ export interface PlannedProcess {
   readonly keys: readonly string[]
 }
 
-export type PlanTables = Pick<Control, 'members' | 'roles' | 'resources' | 'children' | 'keys' | 'kinds'>
+export type PlanTables = Pick<Control, 'members' | 'roles' | 'resources' | 'children' | 'keys' | 'kinds' | 'eventTypes'>
 
 /** The processes planned so far. */
 interface Plan {

@@ -104,6 +104,12 @@ export function conform (schema: Schema, definition: Readonly<Record<string, unk
   return { definition: filled.value as Conformed['definition'], claims: [...new Set(claims)] }
 }
 
+/** The first field of a value that does not match; null if all do. */
+export function mismatchIn (schema: Schema, value: unknown, name: string): Mismatch | null {
+  const filled = fill(schema, value, name, [])
+  return 'expected' in filled ? filled : null
+}
+
 type Filled = { readonly value: unknown } | Mismatch
 
 function fill (schema: Schema, found: unknown, field: string, claims: string[]): Filled {

@@ -27,6 +27,12 @@ export const consumerAt = (
   { consumers }: Table, role: Pick<Role, 'id' | 'holders'>, name: string, holder: NodeId
 ): Consumer | undefined => consumers.get(keyOf(role.id, name, role.holders === 0 ? holder : ''))
 
+/** Whether a node got a consumer later than the first nodes of its role did. */
+export function isLatecomer ({ consumers }: Table, { role, name, checkpoint }: Consumer): boolean {
+  // The log has no checkpoints of single nodes, so these still name the entries that have started the two records.
+  return checkpoint.movedIndex > (consumers.get(keyOf(role, name))?.checkpoint.movedIndex ?? Infinity)
+}
+
 /** The consumers of a role, followed by those of the version to which it is being updated. */
 export const declaredConsumers = ({ consumes = [], update }: Role): readonly ConsumerSpec[] =>
   [...consumes, ...update?.to.consumes ?? []]
@@ -96,11 +102,12 @@ export const checkConsumerMoved = (control: Control, { role, consumer, member, t
   control.consumers.has(keyOf(role, consumer, member)) ? checkReached(control, target) : unknown(role, consumer)
 
 export function applyConsumerMoved (
-  control: Control, { role, consumer, member, target }: Moved, index: Index
+  control: Control, { role, consumer, member, target, skips }: Moved, index: Index
 ): readonly Change[] {
-  for (const record of [...control.consumers.values()]) {
+  const move = { movedIndex: index, target, isUnconfirmed: false, ...skips && { skips } }
+  for (const { skips: _earlier, ...record } of [...control.consumers.values()]) {
     const isMeant = record.role === role && record.name === consumer && (member === '' || record.member === member)
-    if (isMeant) put(control, 'consumers', record.id, { ...record, movedIndex: index, target, isUnconfirmed: false })
+    if (isMeant) put(control, 'consumers', record.id, { ...record, ...move })
   }
   return []
 }

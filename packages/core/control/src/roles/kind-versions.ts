@@ -5,6 +5,7 @@
  */
 import type { KindSpec } from '../entries/envelope.ts'
 import type { Mismatch } from '../registry/schema.ts'
+import { keepFields } from '../registry/schema-versions.ts'
 import type { Schema } from '../state.ts'
 
 /**
@@ -17,21 +18,6 @@ export const withDroppedFields = (
   kinds: readonly KindSpec[], presentOf: (kind: string) => Schema | undefined
 ): readonly KindSpec[] => kinds.map(({ kind, schema }) =>
   ({ kind, schema: keepFields(presentOf(kind), schema as unknown as Schema) as unknown as KindSpec['schema'] }))
-
-/** Nothing has checked the next schema yet, so any part of it may be null. */
-function keepFields (present: Schema | undefined, next: Schema): Schema {
-  if (present === undefined || present.type !== next?.type) return next
-  if (next.items !== undefined) return { ...next, items: keepFields(present.items, next.items) }
-  const fields = Object.entries(present.properties ?? {})
-  if (fields.length === 0) return next
-  const declared = new Map(Object.entries(next.properties ?? {}))
-  const kept = fields.map(([name, field]) => {
-    const { default: _unused, ...optional } = field
-    const successor = declared.get(name)
-    return [name, successor === undefined ? optional : keepFields(field, successor)]
-  })
-  return { ...next, properties: { ...next.properties, ...Object.fromEntries(kept) } }
-}
 
 /** What the author must change, if no resource can be made to fit both versions first; otherwise null. */
 export function adviceForAuthor (present: Schema, next: Schema, { field, found }: Mismatch): string | null {

@@ -10,10 +10,14 @@
  */
 import { type ErrorDetails, type Index, LIMITS, type NodeId } from '@hivemind/base'
 import type { Change } from '../effect.ts'
+import type { ConsumerSpec } from '../entries/consumers.ts'
 import type { EntryBodies, EnvelopeOf, KnownEnvelope, RoleSpec, RoleWritableType } from '../entries/envelope.ts'
+import type { RoleEvents } from '../entries/events.ts'
 import type { ProcessTemplate } from '../entries/processes.ts'
 import { OPTIONAL_LEVELS } from '../entries/protections.ts'
 import { errorOf } from '../errors.ts'
+import { checkRoleEvents, declareRoleEvents, type EventTypeTable } from '../events/declarations.ts'
+import { checkNumbering } from '../events/high-water-marks.ts'
 import { type Control, type Grant, isUnreachable, type Role } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
 import { checkRoleKinds, defineRoleKinds, type KindTables } from './kinds.ts'
@@ -30,7 +34,7 @@ export const grantsOf = ({ grants }: Pick<Control, 'grants'>, role: string): rea
 
 /** The version of a role that a member should run now; differs between members during a rolling update. */
 export function roleAt (role: Role, member: NodeId): Role {
-  const { update, consumes: _replaced, ...rest } = role
+  const { update, consumes: _consumes, events: _events, sdk: _sdk, ...rest } = role
   if (update === undefined || (update.turn !== member && !update.done.includes(member))) return role
   return { ...rest, ...update.to, revision: update.revision }
 }
@@ -98,16 +102,22 @@ const mayHold = (control: HolderTables, role: Role, member: NodeId): boolean =>
   (runsOn(control, role, member) && grantsOf(control, role.id).length < role.holders)
 
 /** Consumers have no partitions, so only one node at a time may follow a position. */
-export function checkConsumerHolders (role: string, { consumes, holders, degraded }: RoleSpec): ErrorDetails | null {
+function checkConsumerHolders (role: string, { consumes, holders, degraded }: RoleSpec): ErrorDetails | null {
   if (consumes === undefined || holders === 0 || (holders === 1 && degraded === 'stop')) return null
   const expected = 'one holder that stops without a quorum, or every node'
   return errorOf('HIVE_FACT_MALFORMED', `role ${role} has consumers, so it needs ${expected}`)
 }
 
+/** Whether a version of a role fits what the cluster has. */
+export const checkManifest = (
+  control: KindTables & EventTypeTable, role: string, spec: RoleSpec
+): ErrorDetails | null =>
+  checkConsumerHolders(role, spec) ?? checkRoleKinds(control, role, spec.kinds) ?? checkRoleEvents(control, role, spec)
+
 export function checkRoleEnabled (
-  control: Pick<Control, 'roles' | 'members'> & KindTables, body: EntryBodies['role-enabled']
+  control: Pick<Control, 'roles' | 'members'> & KindTables & EventTypeTable, body: EntryBodies['role-enabled']
 ): ErrorDetails | null {
-  const { role, from, members, kinds } = body
+  const { role, from, members } = body
   const revision = control.roles.get(role)?.revision ?? 0
   if (revision !== from) {
     return errorOf('HIVE_ROLE_CHANGED', `role ${role} is at revision ${revision}, and the command is based on ${from}`)
@@ -115,7 +125,7 @@ export function checkRoleEnabled (
   const stranger = members.find(id => !control.members.has(id))
   if (stranger !== undefined) return errorOf('HIVE_MEMBER_UNKNOWN', `${stranger} is no member`)
   if (from > 0 || control.roles.size < LIMITS.rolesMax)
-    return checkConsumerHolders(role, body) ?? checkRoleKinds(control, role, kinds)
+    return checkManifest(control, role, body)
   return errorOf('HIVE_ROLE_LIMIT', `the cluster has ${control.roles.size} roles, the maximum`)
 }
 
@@ -131,6 +141,7 @@ export function applyRoleEnabled (
   }
   put(control, 'roles', id, role)
   defineRoleKinds(control, id, role.kinds, index, at)
+  declareRoleEvents(control, id, role, index)
   const kept = role.holders
   for (const [place, grant] of grantsOf(control, id).filter(({ member }) => runsOn(control, role, member)).entries()) {
     if (place >= kept) drop(control, 'grants', grant.id)
@@ -143,7 +154,7 @@ export function applyRoleEnabled (
 export const copySpec = (
   {
     version, holders, performs, requires, bootstrapRequires, degraded, watches, publishes, feedKiB, observes, proposes,
-    config, actions, processes, kinds, protects, consumes
+    config, actions, processes, kinds, protects, consumes, events, sdk
   }: RoleSpec
 ): RoleSpec => ({
   version, holders, degraded, config, performs: [...performs], requires: [...requires],
@@ -161,15 +172,22 @@ export const copySpec = (
   }),
   ...(processes === undefined ? {} : { processes: processes.map(copyTemplate) }),
   ...(kinds === undefined ? {} : { kinds: kinds.map(({ kind, schema }) => ({ kind, schema })) }),
-  ...(consumes === undefined ? {} : {
-    consumes: consumes.map(({ name, events, from, resumes }) => ({ name, events: [...events], from, resumes }))
-  }),
+  ...(consumes === undefined ? {} : { consumes: consumes.map(copyConsumer) }),
+  ...(events === undefined ? {} : { events: copyEvents(events) }),
+  ...(sdk === undefined ? {} : { sdk }),
   ...(protects === undefined ? {} : {
     protects: {
       reserved: [...protects.reserved], privileged: [...protects.privileged], admin: [...protects.admin],
       ...Object.fromEntries(OPTIONAL_LEVELS.flatMap(level => protects[level] ? [[level, [...protects[level]]]] : []))
     }
   })
+})
+
+const copyConsumer = ({ name, events, from, resumes, rechecks, startsEmpty }: ConsumerSpec): ConsumerSpec =>
+  ({ name, events: [...events], from, resumes, ...rechecks && { rechecks }, ...startsEmpty && { startsEmpty } })
+
+const copyEvents = ({ declares, imports }: RoleEvents): RoleEvents => ({
+  declares: declares.map(({ type, schema, needs }) => ({ type, schema, ...needs && { needs } })), imports: [...imports]
 })
 
 const copyTemplate = (
@@ -233,11 +251,12 @@ export function applyRoleGranted (
 }
 
 /**
- * A member was removed: drop its grants and consumers, and remove it from the members of roles. A role that was limited
- * to it alone keeps it, since an empty list would mean all members; so that role runs nowhere.
+ * A member was removed: drop its grants, consumers and marks, and remove it from the members of roles. A role that was
+ * limited to it alone keeps it, since an empty list would mean all members; so that role runs nowhere.
  */
 export function releaseRoles (control: Control, member: NodeId): void {
   for (const one of [...control.consumers.values()]) if (one.member === member) drop(control, 'consumers', one.id)
+  for (const mark of [...control.marks.values()]) if (mark.member === member) drop(control, 'marks', mark.id)
   for (const grant of [...control.grants.values()]) if (grant.member === member) drop(control, 'grants', grant.id)
   for (const role of [...control.roles.values()]) {
     if (!role.members.includes(member) || (role.members.length < 2 && role.selector === undefined)) continue
@@ -246,23 +265,19 @@ export function releaseRoles (control: Control, member: NodeId): void {
 }
 
 /** A role may write when the fence is valid and its manifest declares the write. */
-export function checkRoleWrote (
-  control: Control,
-  { role: name, member, fence, fact: entry }: EntryBodies['role-wrote']
-): ErrorDetails | null {
+export function checkRoleWrote (control: Control, body: EntryBodies['role-wrote']): ErrorDetails | null {
+  const { role: name, member, fence, fact: entry, once } = body
+  const role = control.roles.get(name)
   const valid = fenceOf(control, name, member)
-  if (valid !== fence) {
+  if (role === undefined || valid !== fence) {
     return errorOf('HIVE_ROLE_FENCED', `${member} writes for role ${name} with fence ${fence}, expected ${valid ?? 'none'}`)
   }
-  const role = control.roles.get(name)
-  const { proposes } = role === undefined ? { proposes: NO_PERMISSIONS } : roleAt(role, member)
-  const [what, wanted, allowed] = neededPermission(control, entry, proposes)
-  return allowed.includes('*') || allowed.includes(wanted)
-    ? null
-    : errorOf('HIVE_ROLE_UNDECLARED', `role ${name} writes ${what} ${wanted}, and declares ${allowed.join(', ') || 'none'}`)
+  const running = roleAt(role, member)
+  const [what, wanted, allowed] = neededPermission(control, entry, running.proposes)
+  if (allowed.includes('*') || allowed.includes(wanted))
+    return once === undefined ? null : checkNumbering(control, body, once, running)
+  return errorOf('HIVE_ROLE_UNDECLARED', `role ${name} writes ${what} ${wanted}, and declares ${allowed.join(', ') || 'none'}`)
 }
-
-const NO_PERMISSIONS = { events: [], resources: [], keys: [] }
 
 /** The inner entry that a role wrote. */
 export const writtenEntry = (envelope: EnvelopeOf<'role-wrote'>): Extract<KnownEnvelope, { type: RoleWritableType }> =>

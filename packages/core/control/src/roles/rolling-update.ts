@@ -12,10 +12,11 @@ import type { ErrorDetails, Index, NodeId, WallMs } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
+import { declareRoleEvents } from '../events/declarations.ts'
 import type { Control, Role, RoleUpdate } from '../state.ts'
 import { put } from '../state-hash.ts'
-import { checkRoleKinds, defineRoleKinds } from './kinds.ts'
-import { checkConsumerHolders, copySpec, fenceOf, holdersOf } from './roles.ts'
+import { defineRoleKinds } from './kinds.ts'
+import { checkManifest, copySpec, fenceOf, holdersOf } from './roles.ts'
 import { copySource, previousVersion } from './source.ts'
 
 const roleInUpdate = (control: Control, name: string): (Role & { readonly update: RoleUpdate }) | null => {
@@ -36,7 +37,7 @@ export function checkRoleUpdateBegun (control: Control, body: EntryBodies['role-
   if (role.update !== undefined)
     return errorOf('HIVE_ROLE_UPDATING', `role ${name} is being updated to ${role.update.to.version}`)
   return role.holders === holders
-    ? checkConsumerHolders(name, body) ?? checkRoleKinds(control, name, body.kinds)
+    ? checkManifest(control, name, body)
     : errorOf('HIVE_ROLE_UPDATE', `role ${name} has ${role.holders} holders, and the new version ${holders}; an update cannot change that`)
 }
 
@@ -48,6 +49,7 @@ export function applyRoleUpdateBegun (
   const { role: _role, from: _from, source, ...rest } = body
   const to = { ...copySpec(rest), source: copySource(source) }
   defineRoleKinds(control, role.id, to.kinds, index, at) // The first holder with the new version needs them.
+  declareRoleEvents(control, role.id, to, index)
   return nextTurn(control, role, { to, revision: role.revision + 1, done: [], turn: '', failed: null }, index, at)
 }
 
@@ -56,7 +58,7 @@ function nextTurn (control: Control, role: Role, update: RoleUpdate, index: Inde
   const [turn = ''] = holdersLeft(control, role, update)
   if (turn !== '') put(control, 'roles', role.id, { ...role, update: { ...update, turn, failed: null } })
   else {
-    const { update: _over, previous: _previous, consumes: _replaced, ...rest } = role
+    const { update: _over, previous: _previous, consumes: _consumes, events: _events, sdk: _sdk, ...rest } = role
     put(control, 'roles', role.id, {
       ...rest, ...update.to, ...previousVersion(role, update.to.source), revision: update.revision, changedIndex: index,
       changedAt: at
@@ -109,6 +111,7 @@ export function applyRoleUpdateDecided (
   const { update: _over, ...rest } = role
   put(control, 'roles', role.id, rest)
   defineRoleKinds(control, role.id, rest.kinds, index, at) // Except where newer resources do not match them.
+  declareRoleEvents(control, role.id, rest, index)
   return [{ type: 'roles-changed' }]
 }
 

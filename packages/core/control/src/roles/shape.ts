@@ -9,6 +9,7 @@ import * as shape from '../entries/shape.ts'
 import {
   type Check, check, either, exactly, listOf, named, oneOf, type Shape, shaped, text, utf8Bytes, whole
 } from '../entries/shape.ts'
+import * as events from '../events/shape.ts'
 import { definition, kind } from '../registry/shape.ts'
 import { selector } from './placement.ts'
 import { source } from './source.ts'
@@ -47,7 +48,8 @@ const kinds: Check = either(exactly(undefined), check(
 const optionalFields = either(exactly(undefined), items(named(NAMES.kindField)))
 
 const consumer = shaped({
-  name, events: listOf(event, LIMITS.roleWordsMax, 1), from: oneOf('now', 'oldest'), resumes: shape.flag
+  name, events: listOf(either(event, events.nodeType), LIMITS.roleWordsMax, 1), from: oneOf('now', 'oldest'),
+  resumes: shape.flag, rechecks: shape.marked, startsEmpty: shape.marked
 }, 'a consumer')
 
 const manifest: Shape = {
@@ -73,7 +75,9 @@ const manifest: Shape = {
     reserved: items(kind), privileged: items(kind), admin: items(named(NAMES.kindField)),
     data: optionalFields, managed: optionalFields, secrets: optionalFields
   }, 'protected kinds')),
-  consumes: either(exactly(undefined), listOf(consumer, LIMITS.roleConsumersMax, 1))
+  consumes: either(exactly(undefined), listOf(consumer, LIMITS.roleConsumersMax, 1)),
+  events: events.ofRole,
+  sdk: either(exactly(undefined), exactly('0.1.7'))
 }
 
 export const enabled: Shape = { role: name, ...manifest, source, members, selector, user, from: whole(0) }
@@ -88,7 +92,8 @@ export const wrote: Shape = {
       'event-appended', 'resource-created', 'resource-changed', 'resource-removed', 'key-claimed', 'key-released'
     ),
     body: shape.present
-  }
+  },
+  once: events.numbering
 }
 
 const problem = shape.bounded(LIMITS.taskProblemBytesMax)
@@ -121,8 +126,10 @@ export const isCheckpoint = shaped(checkpoint, 'a checkpoint').holds
 export const consumerCheckpointed: Shape = {
   role: name, consumer: name, member: shape.id, fence: whole(1), ...checkpoint
 }
-export const consumerMoved: Shape = { role: name, consumer: name, member: memberOrAll, target: place }
+export const consumerMoved: Shape = {
+  role: name, consumer: name, member: memberOrAll, target: place, skips: shape.marked
+}
 export const storedConsumer = shaped({
   id: shape.bounded(256), role: name, name, member: memberOrAll, start: place, checkpoint, movedIndex: whole(1),
-  target: place, recoveries: listOf(whole(1)), isUnconfirmed: shape.flag
+  target: place, skips: shape.marked, recoveries: listOf(whole(1)), isUnconfirmed: shape.flag
 }, 'a consumer')

@@ -8,6 +8,7 @@ import * as shape from '../entries/shape.ts'
 import {
   type Check, check, either, exactly, isObject, listOf, oneOf, type Shape, shaped, text, whole, wrongField
 } from '../entries/shape.ts'
+import * as events from '../events/shape.ts'
 import { schemaProblem } from '../registry/schema.ts'
 import * as registry from '../registry/shape.ts'
 import { keysOf } from '../registry/unique-keys.ts'
@@ -110,6 +111,8 @@ const SNAPSHOT: Shape = {
   roles: either(exactly(undefined), listOf(roles.stored, LIMITS.rolesMax)),
   grants: either(exactly(undefined), listOf(roles.storedGrant)),
   consumers: either(exactly(undefined), listOf(roles.storedConsumer)),
+  eventTypes: either(exactly(undefined), listOf(events.storedType, LIMITS.eventTypesMax)),
+  marks: either(exactly(undefined), listOf(events.storedMark)),
   tasks: either(exactly(undefined), listOf(tasks.storedTask, LIMITS.tasksMax)),
   ledger: either(exactly(undefined), listOf(tasks.storedRow, LIMITS.taskRowsMax)),
   jobs: either(exactly(undefined), listOf(tasks.storedJob, LIMITS.jobsMax)),
@@ -141,7 +144,8 @@ function inconsistency (state: ControlSnapshot): string | null {
   if (!distinct(members.map(({ name }) => name))) return 'two members have one name'
   const tables = {
     tombstones, failures, tokens, requests, resources, keys, settings, roles: enabled, grants, tasks: wanted, ledger,
-    jobs, kinds, releases, secretKeys, secrets: kept, consumers
+    jobs, kinds, releases, secretKeys, secrets: kept, consumers, eventTypes: state.eventTypes ?? [],
+    marks: state.marks ?? []
   }
   for (const [what, rows] of Object.entries(tables)) {
     if (!distinct(rows.map(({ id }) => id))) return `two ${what} have one id`

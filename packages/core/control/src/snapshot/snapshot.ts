@@ -5,6 +5,7 @@
  * all lists matters: tables and sessions drop records from the front.
  */
 import { type ErrorDetails, epoch, fingerprintText, type Index, index, type NodeId, type Term } from '@hivemind/base'
+import type { HighWaterMark } from '../entries/events.ts'
 import { errorOf } from '../errors.ts'
 import { addChild } from '../indexes/child-index.ts'
 import { addSpelling } from '../indexes/key-spelling.ts'
@@ -16,6 +17,7 @@ import type {
   Control,
   CronJob,
   EpochChange,
+  EventType,
   Failure,
   Grant,
   JoinRequest,
@@ -72,6 +74,8 @@ export interface ControlSnapshot {
   readonly roles?: readonly Role[]
   readonly grants?: readonly Grant[]
   readonly consumers?: readonly Consumer[]
+  readonly eventTypes?: readonly EventType[]
+  readonly marks?: readonly HighWaterMark[]
   readonly tasks?: readonly Task[]
   readonly ledger?: readonly LedgerRow[]
   readonly jobs?: readonly CronJob[]
@@ -111,6 +115,8 @@ export function exportState (control: Control): ControlSnapshot {
     ...(control.roles.size === 0 ? {} : { roles: [...control.roles.values()] }),
     ...(control.grants.size === 0 ? {} : { grants: [...control.grants.values()] }),
     ...(control.consumers.size === 0 ? {} : { consumers: [...control.consumers.values()] }),
+    ...(control.eventTypes.size === 0 ? {} : { eventTypes: [...control.eventTypes.values()] }),
+    ...(control.marks.size === 0 ? {} : { marks: [...control.marks.values()] }),
     ...(control.tasks.size === 0 ? {} : { tasks: [...control.tasks.values()] }),
     ...(control.ledger.size === 0 ? {} : { ledger: [...control.ledger.values()] }),
     ...(control.jobs.size === 0 ? {} : { jobs: [...control.jobs.values()] }),

@@ -58,7 +58,8 @@ const TYPES: Readonly<Record<EntryType, 'yes' | 'no' | 'own'>> = {
   'role-update-decided': 'no', 'task-added': 'no', 'task-begun': 'yes', 'task-reported': 'yes', 'task-cancelled': 'no',
   'task-retried': 'no', 'tasks-forgotten': 'no', 'cron-added': 'no', 'cron-removed': 'no', 'cron-paused': 'no',
   'cron-ticked': 'no', 'secret-key-changed': 'no', 'secret-set': 'no', 'secret-resealed': 'no', 'secret-removed': 'no',
-  'member-readmitted': 'no', 'event-appended': 'yes', 'consumer-checkpointed': 'yes', 'consumer-moved': 'no'
+  'member-readmitted': 'no', 'event-appended': 'yes', 'consumer-checkpointed': 'yes', 'consumer-moved': 'no',
+  'event-type-removed': 'no'
 }
 
 t.test('a member writes its own data and nothing that gives power; a voter writes everything', async t => {

@@ -5,7 +5,7 @@
  * Pure.
  */
 import { type Index, type Term, index as toIndex } from '@hivemind/base'
-import { type Draft, type Envelope, previousAnswer } from '@hivemind/control'
+import { type Draft, type Envelope, manifestsIn, previousAnswer } from '@hivemind/control'
 import { type Entry, tailAfter } from '@hivemind/raft'
 import type { EntryWaiter, Kernel } from '../state.ts'
 
@@ -34,12 +34,18 @@ export function envelopeOf (kernel: Kernel, { index, term, kind, payload }: Entr
   return (awaited?.term === term ? awaited.envelope : null) ?? kernel.tools.decodeEnvelope(payload)
 }
 
+/** Whether an entry may change a declared type of events. An aborted update brings the earlier permissions back. */
+export const mayDeclareEvents = (entry: Draft): boolean =>
+  entry.type === 'role-update-decided' || manifestsIn(entry).some(({ events }) => events !== undefined)
+
 /** Leadership begins: find the commands that earlier leaders left in the log. */
 export function trackInherited (kernel: Kernel): void {
+  kernel.declarationIndex = 0
   if (!knowsInheritedCommands(kernel)) return
   for (const entry of tailAfter(kernel.raft, kernel.control.appliedIndex)) {
     const { index, term } = entry
     const envelope = envelopeOf(kernel, entry)
+    if (envelope !== null && mayDeclareEvents(envelope)) kernel.declarationIndex = index
     const key = envelope === null ? '' : commandKey(envelope)
     if (key === '') continue
     if (kernel.awaitedEntries.get(index)?.term !== term)

@@ -3,6 +3,8 @@
  * and the others wait here in the order of their arrival. All other requests pass them, so leases and the writes of
  * admins wait for one window at most, and no voter gets more work at once than it can do between two heartbeats.
  *
+ * Events also wait while a declaration of their types may be on its way, because they are checked against it.
+ *
  * Pure. Each agent also limits what it sends (agent/src/events/append-queue.ts), so this queue fills only when many
  * nodes append at once.
  */
@@ -21,10 +23,23 @@ function hasOpenWindow ({ raft }: Kernel): boolean {
   return entries < LIMITS.eventWindowEntries && bytes < LIMITS.eventWindowBytes
 }
 
+const awaitsDeclaration = ({ control, declarationIndex }: Kernel): boolean => control.appliedIndex < declarationIndex
+
+/** @param draft - it may be malformed */
+const isEventOfRole = ({ type, body }: Draft): boolean =>
+  type === 'role-wrote' && Object(body).fact?.type === 'event-appended'
+
+function mustWait (kernel: Kernel, drafts: readonly Draft[]): boolean {
+  if (awaitsDeclaration(kernel)) return isAppend(drafts) || drafts.some(isEventOfRole)
+  const { requests } = kernel.eventQueue
+  if (isAppend(drafts)) return requests.size > 0 || !hasOpenWindow(kernel)
+  // The events of roles pass those of clients, but not each other.
+  return requests.size > 0 && drafts.some(isEventOfRole) && [...requests.values()].some(one => !isAppend(one.drafts))
+}
+
 /** A repetition passes, because it needs no entry, and a refusal would wrongly say that nothing was written. */
 export const mustQueue = (kernel: Kernel, drafts: readonly Draft[]): boolean =>
-  (kernel.eventQueue.requests.size > 0 || !hasOpenWindow(kernel)) && isAppend(drafts) &&
-  !drafts.every(draft => isKnownCommand(kernel, draft))
+  mustWait(kernel, drafts) && !drafts.every(draft => isKnownCommand(kernel, draft))
 
 const keyOf = (requester: Requester): string =>
   requester.type === 'own' ? '' : `${requester.type === 'peer' ? requester.peer : ''} ${requester.id}`
@@ -49,7 +64,7 @@ export function * takeQueuedEvents (
 ): Generator<{ readonly work: LeaderRequest, readonly drafts: readonly Draft[] }, void, void> {
   const queue = kernel.eventQueue
   for (const [key, queued] of queue.requests) {
-    if (!hasOpenWindow(kernel)) return
+    if (!hasOpenWindow(kernel) || awaitsDeclaration(kernel)) return
     queue.requests.delete(key)
     queue.events -= queued.drafts.length
     queue.bytes -= queued.bytes

@@ -6,11 +6,11 @@
  */
 import { drawHex, type ErrorDetails, HivemindError, LIMITS } from '@hivemind/base'
 import {
-  type Draft, type Envelope, errorFromCode, type Outcome, precheck, previousAnswer, withUsualSpelling
+  type Draft, type Envelope, errorFromCode, type Outcome, precheck, previousAnswer, withNodeEvents, withUsualSpelling
 } from '@hivemind/control'
 import { type Configuration, type Entry, type Proposal, status as raftStatus } from '@hivemind/raft'
 import { isEstablishedLeader, stepRaft } from '../consensus/consensus.ts'
-import { commandKey, waitersOf } from '../consensus/in-flight-commands.ts'
+import { commandKey, mayDeclareEvents, waitersOf } from '../consensus/in-flight-commands.ts'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import type { ProposeResult } from '../message.ts'
@@ -57,7 +57,8 @@ export function propose (kernel: Kernel, work: LeaderRequest, drafts: readonly D
     const waiter: EntryWaiter = { pending, at, txid: draft.txid, isFirst: shared === undefined }
     if (shared !== undefined) { pending.missing++; shared.push(waiter); continue }
     const complete = work.requester.type === 'own' ? draft : withReturnedUse(kernel, draft)
-    const envelope = { ...withUsualSpelling(kernel.control, complete), at: kernel.now }
+    const named = withNodeEvents(kernel.control, complete, work.chained === true ? drafts[0] : undefined)
+    const envelope = { ...withUsualSpelling(kernel.control, named), at: kernel.now }
     const payload = encodeOrRefuse(kernel, envelope)
     if ('code' in payload) { pending.results[at] = { type: 'refused', error: payload }; continue }
     pending.missing++
@@ -71,6 +72,7 @@ export function propose (kernel: Kernel, work: LeaderRequest, drafts: readonly D
   const id = kernel.nextRaftId++
   kernel.pendingProposals.set(id, entries)
   stepRaft(kernel, { type: 'propose', id, proposals }, effects)
+  if (drafts.some(mayDeclareEvents)) kernel.declarationIndex = raftStatus(kernel.raft).lastIndex
 }
 
 /** Only the encoder knows whether an entry is too large or too deeply nested, and a member may propose anything. */

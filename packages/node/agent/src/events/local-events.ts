@@ -1,7 +1,7 @@
 /** Reads the events that have taken effect from the log of this node. event-reader.ts adds what only voters have. */
 import { errorOf } from '@hivemind/api'
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
-import { eventIn } from '@hivemind/control'
+import { eventIn, nodeEventsIn } from '@hivemind/control'
 import type { StoredEntry, Wal } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
 import type { OutcomeRecord } from '../history/outcome-record.ts'
@@ -20,6 +20,7 @@ export interface LoggedEvent {
 export interface EventQuery {
   readonly after: Index
   readonly types: readonly string[]
+  /** The events of one entry share a position, so they stay together even beyond this limit. */
   readonly limit: number
   /** Limits the stored size of the events, but the first one is returned whatever its size. */
   readonly bytesMax: number
@@ -128,26 +129,29 @@ class Scan {
   /** @returns false if the batch must end before this entry */
   #takeOne (entry: StoredEntry): boolean {
     const mark = this.#record.markOf(entry.index)
-    const event = mark === 'refused' || mark === 'repeated' ? null : this.#wantedEventIn(entry)
-    if (event === null) return true
+    const events = mark === 'refused' || mark === 'repeated' ? [] : this.#wantedEventsIn(entry)
+    if (events.length === 0) return true
     if (mark === 'unknown') {
       if (this.#last === null) throw unknownOutcome(entry.index)
       return false
     }
     this.#eventBytes += entry.payload.length
     if (this.#eventBytes > this.#query.bytesMax && this.events.length > 0) return false
-    this.events.push(event)
+    this.events.push(...events)
     return true
   }
 
-  #wantedEventIn (entry: StoredEntry): LoggedEvent | null {
-    const envelope = entry.kind === 'command' ? decodeEnvelope(entry.payload) : null
-    if (envelope === null) return null
-    const found = eventIn(envelope)
-    if (found === null || !this.#types.has(found.event)) return null
+  #wantedEventsIn (entry: StoredEntry): readonly LoggedEvent[] {
+    const envelope = entry.kind === 'noop' ? null : decodeEnvelope(entry.payload)
+    if (envelope === null) return []
     const { at, actor } = envelope
-    const position = positionOfEntry(entry)
-    return { position, index: entry.index, type: found.event, payload: found.payload, at, actor }
+    const logged = (type: string, payload: unknown): LoggedEvent =>
+      ({ position: positionOfEntry(entry), index: entry.index, type, payload, at, actor })
+    const found = eventIn(envelope)
+    if (found !== null) return this.#types.has(found.event) ? [logged(found.event, found.payload)] : []
+    return nodeEventsIn(envelope).flatMap(({ type, id, name }) =>
+      this.#types.has(type) ? logged(type, { id, name }) : []
+    )
   }
 }
 

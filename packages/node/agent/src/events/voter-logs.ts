@@ -3,7 +3,7 @@
  * member may call, because it may also copy the log. Only voters are asked, because only they are trusted with it.
  */
 import { errorOf } from '@hivemind/api'
-import { HivemindError, type Index, type NodeId } from '@hivemind/base'
+import { HivemindError, type Index, isNodeEventType, type NodeId } from '@hivemind/base'
 import { isShutOut, isUnreachable } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
 import type { PeerCalls } from '../calls/peer-calls.ts'
@@ -122,9 +122,11 @@ function readPlace (given: unknown): Place | null {
 /** @returns null unless the batch makes progress, and has only wanted events, in order */
 function readBatch (given: unknown, { after, types, limit }: EventQuery, through: Index): EventBatch | null {
   const { events, scanned } = Object(given) as EventBatch
-  if (!Array.isArray(events) || events.length > limit || readPlace(scanned) === null) return null
+  if (!Array.isArray(events) || readPlace(scanned) === null) return null
+  const isInTurn = ({ index, type }: LoggedEvent, nth: number): boolean =>
+    index === events[nth - 1]?.index ? isNodeEventType(type) : nth < limit && index > (events[nth - 1]?.index ?? after)
   const isValid = (event: LoggedEvent, nth: number): boolean =>
-    readPlace(event) !== null && event.index > (events[nth - 1]?.index ?? after) && event.index <= scanned.index &&
+    readPlace(event) !== null && isInTurn(event, nth) && event.index <= scanned.index &&
     types.includes(event.type) && typeof event.at === 'number' && typeof event.actor === 'string'
   return scanned.index > after && scanned.index <= through && events.every(isValid) ? { events, scanned } : null
 }

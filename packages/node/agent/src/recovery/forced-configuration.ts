@@ -11,7 +11,7 @@ import {
 } from '@hivemind/base'
 import {
   ANY_HOLDER, allTokens, type Claim, type Control, type Draft, type EntryBodies, type Envelope, endOfToken, exportState,
-  importState, isRepeatable, rowKey, step
+  importState, isRepeatable, rowKey, step, withNodeEvents
 } from '@hivemind/control'
 import type { Wal } from '@hivemind/wal'
 import { encodeEnvelope } from '@hivemind/wire'
@@ -57,7 +57,7 @@ export async function forceConfiguration (
   const { term, survivor, cancelledTasks } = forced
   const first = toIndex(wal.last().index + 1)
   const txid = randomBytes(8).toString('hex')
-  const envelopes = envelopesOf(control.epoch, forced, txid)
+  const envelopes = envelopesOf(control.epoch, forced, txid).map(envelope => withNodeEvents(control, envelope))
   const after = tryApply(control, first, term, envelopes)
   await wal.append({
     hard: { term, votedFor: survivor.id }, truncateFrom: null, commit: after.appliedIndex,

@@ -41,7 +41,7 @@ export class ConsumerWatch {
     this.#latest = consumers
     this.#ends = new Map(consumers.map(one => [one.name, unreachedEnds(this.#ends.get(one.name) ?? [], one, nowMs)]))
     return consumers
-      .flatMap(one => [this.#obstacleOf(one), this.#lagOf(one, nowMs), this.#checkpointOf(one)])
+      .flatMap(one => [this.#obstacleOf(one), this.#lagOf(one, nowMs), this.#checkpointOf(one), this.#rewindOf(one)])
       .filter(found => found !== null)
   }
 
@@ -65,6 +65,12 @@ export class ConsumerWatch {
     if (!isAtRisk && !isLate) return null
     const fault = faultOf(this.#role, this.#node, status)
     return finding('consumer-behind', objectOf(fault), { ...fault, retained: isAtRisk ? retainEntries : null })
+  }
+
+  #rewindOf (status: ConsumerStatus): Finding | null {
+    if (status.rewind === undefined) return null
+    const fault = faultOf(this.#role, this.#node, { ...status, entry: null, error: status.rewind })
+    return finding('consumer-rewound', objectOf(fault), fault)
   }
 
   #checkpointOf (status: ConsumerStatus): Finding | null {

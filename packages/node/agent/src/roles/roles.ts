@@ -25,6 +25,7 @@ import { type NodeServices, roleDirectory } from './process/node-services.ts'
 import { withholding } from './process/withheld-errors.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 import { broadcastRequests } from './requests/broadcast-delivery.ts'
+import { markRequests } from './requests/high-water-marks.ts'
 import { membershipRequests, needsRequests } from './requests/membership.ts'
 import { checkWrites } from './requests/proposals.ts'
 import { backupRequests, RoleRequests, readRequests, silenceRequests } from './requests/role-requests.ts'
@@ -120,7 +121,7 @@ export class Roles {
     this.#requests = new RoleRequests({
       ...reads, ...this.#secrets.handlers, ...broadcastRequests(node.broadcasts), ...this.#footprint.handlers,
       ...membershipRequests({ ...node, localStatus: role => this.localStatus(role) }), ...silenceRequests(node),
-      ...backupRequests(node),
+      ...backupRequests(node), ...markRequests(node),
       ...needsRequests(control, async role => await this.inspection.needsOf(role)), [CHECK_REQUEST]: checkWrites(node)
     })
     this.#timer = setInterval(() => this.reconcile(), RECONCILE_MS).unref()
@@ -273,9 +274,22 @@ export class Roles {
   #directory (role: string): string { return roleDirectory(this.#node, role) }
 
   #supervisorOptions (role: string) {
-    const { self, log, audit, request, topics, broadcasts, now, quietMs, development = null } = this.#node
+    const {
+      self,
+      log,
+      audit,
+      request,
+      topics,
+      broadcasts,
+      now,
+      quietMs,
+      development = null,
+      control,
+      events
+    } = this.#node
     return {
-      self, log, audit, request, topics, broadcasts, now, quietMs, development, answer: this.#requests.answer,
+      self, log, audit, request, topics, broadcasts, now, quietMs, development, control, events,
+      answer: this.#requests.answer,
       isNodeRemoved: () => this.#isNodeRemoved || this.#node.control().tombstones.has(self.id),
       begins: (role: Role, fence: Index) => this.#footprint.begin(role, fence),
       publish: (topic: string, facts: Readonly<Record<string, unknown>>) => this.#footprint.publish(role, topic, facts),

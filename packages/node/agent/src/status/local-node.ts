@@ -67,6 +67,7 @@ export type Applied = Readonly<
     Control,
     | 'epochs'
     | 'kinds'
+    | 'eventTypes'
     | 'resources'
     | 'definitionBytes'
     | 'children'

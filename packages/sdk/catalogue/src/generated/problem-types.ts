@@ -49,6 +49,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' consumer-stopped': {"about":["role"],"reporter":"own-node"},
   ' consumer-unconfirmed': {"about":["role"],"reporter":"own-node"},
   ' consumer-behind': {"about":["role"],"reporter":"own-node"},
+  ' consumer-rewound': {"about":["role"],"reporter":"own-node"},
   ' checkpoint-failing': {"about":["role"],"reporter":"own-node"},
   ' cron-failed': {"about":["cron"],"reporter":"voter"},
   ' cron-missed': {"about":["cron"],"reporter":"voter"},

@@ -1,5 +1,6 @@
 /** The context that a role's functions get. Everything in it ends with its signal. */
 import type { Cluster, Self } from '../state/state.ts'
+import type { Appends } from './appends.ts'
 import type { Membership } from './membership.ts'
 import type { ProcessControl } from './programs.ts'
 import type { Broadcast, InstanceInput } from './publishing.ts'
@@ -9,7 +10,7 @@ import type { Resources } from './typed-resources.ts'
 import type { Propose, ProposeAll } from './writes.ts'
 
 /** What a role works with in `reconcile`. */
-export interface Context<Config, View = unknown> extends SecretReader, SecretWriter {
+export interface Context<Config, View = unknown> extends Appends, SecretReader, SecretWriter {
   readonly self: Self
   readonly cluster: Cluster
   readonly config: Config

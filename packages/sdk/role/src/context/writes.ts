@@ -1,5 +1,5 @@
 /** `context.propose` and `context.proposeAll`: the writes of a role to the log, under its fence. */
-import { HivemindError, LIMITS } from '@hivemind/base'
+import { HivemindError, LIMITS, type Numbering } from '@hivemind/base'
 import { errorOf, type Refusal, refusalError } from '../errors.ts'
 import type { LogPosition, RoleFact } from '../state/state.ts'
 
@@ -58,7 +58,7 @@ export const reasonText = (reason: string | undefined): string | undefined =>
   reason ? Buffer.from(reason).toString('utf8', 0, LIMITS.reasonBytesMax - 3) : undefined
 
 /** A role that lost its work must end, and cannot wait for an answer that may take seconds. */
-async function untilAborted<Value> (work: Promise<Value>, signal: AbortSignal): Promise<Value> {
+export async function untilAborted<Value> (work: Promise<Value>, signal: AbortSignal): Promise<Value> {
   const aborted = Promise.withResolvers<never>()
   const abort = (): void => aborted.reject(unconfirmed(signal.reason))
   signal.addEventListener('abort', abort)
@@ -86,11 +86,15 @@ export type ProposeAll =
 export const BATCH_REQUEST = 'propose-all'
 /** The same request, whose writes are only checked. */
 export const CHECK_REQUEST = 'check-all'
-type BatchFact = RoleFact & { readonly cause?: string | undefined, readonly reason?: string | undefined }
+type BatchFact = RoleFact & {
+  readonly cause?: string | undefined
+  readonly reason?: string | undefined
+  readonly once?: Numbering | undefined
+}
 /** `cause` is for the facts that name none. */
 export interface BatchInput { readonly facts: readonly BatchFact[], readonly cause: string }
-/** The answer of the agent: for each write its position, or the error. */
-export type BatchAnswer = ReadonlyArray<LogPosition | Refusal>
+/** The answer of the agent: for each write its position, or the error. Only a numbered event is `repeated`. */
+export type BatchAnswer = ReadonlyArray<LogPosition & { readonly repeated?: true } | Refusal>
 
 /**
  * Writes in one request. Every agent handles a batch in one piece, while heartbeats and the renewals of leases wait.
@@ -100,8 +104,8 @@ export const BATCH_MAX = 100
 /** The JSON of a batch stays well below the longest line of a role. */
 const BATCH_CHARACTERS_MAX = 800_000
 
-function * batchesOf (facts: readonly BatchFact[]): Generator<readonly BatchFact[], void, void> {
-  let [batch, characters]: [BatchFact[], number] = [[], 0]
+export function * batchesOf<Fact> (facts: readonly Fact[]): Generator<readonly Fact[], void, void> {
+  let [batch, characters]: [Fact[], number] = [[], 0]
   for (const fact of facts) {
     const size = JSON.stringify(fact).length
     if (batch.length === BATCH_MAX || (batch.length > 0 && characters + size > BATCH_CHARACTERS_MAX)) {

@@ -2,6 +2,7 @@
 import { HivemindError } from '@hivemind/base'
 import type { z } from 'zod'
 import type { Context } from '../context/context.ts'
+import type { EventType, NewPayloadOf, PayloadOf } from '../kinds/event-type.ts'
 import { type ManifestInput, manifestError } from '../manifest/manifest.ts'
 
 /** An event of a client or a role that has taken effect. */
@@ -19,34 +20,76 @@ export interface LoggedEvent<Type extends string = string, Payload = unknown> {
 /** The schema of the payload, by the type of the event. */
 export type EventSchemas = Readonly<Record<string, z.ZodType>>
 
-/** One of the declared events. Its `type` tells the type of its payload. */
-export type EventOf<Events extends EventSchemas> = {
-  [Type in keyof Events & string]: LoggedEvent<Type, z.output<Events[Type]>>
-}[keyof Events & string]
+/** The events that a consumer wants: a list from `defineEvent`, or schemas by type. */
+export type ConsumedEvents = readonly EventType[] | EventSchemas
+
+type EventOfType<Of> = Of extends EventType ? LoggedEvent<Of['type'], PayloadOf<Of>> : never
+
+/** One of the events of a consumer. Its `type` tells the type of its payload. */
+export type EventOf<Events> = Events extends ReadonlyArray<infer Of>
+  ? EventOfType<Of>
+  : { [Type in keyof Events & string]: LoggedEvent<Type, z.output<Events[Type]>> }[keyof Events & string]
 
 export interface ConsumerContext<Config = unknown, View = unknown> extends Context<Config, View> {
   /** Changes with each restore or recovery. Fences can go backwards then, so compare them only within one lineage. */
   readonly lineage: string
+  /** The key for its position in a store: `ROLE/CONSUMER`, followed by `/NODE-ID` in a role for every node. */
+  readonly consumer: string
 }
 
-export interface Consumer<Config = unknown, Events extends EventSchemas = EventSchemas, View = unknown> {
-  readonly events: Events
+export type QueueFollowUp = <Of extends EventType>(
+  type: Of, payload: NewPayloadOf<Of>, options: { readonly after: LoggedEvent }
+) => void
+
+export interface ApplyContext<Config = unknown, View = unknown> extends ConsumerContext<Config, View> {
+  /** The position of the event before this batch; null for none. A store must refuse the batch if it has another. */
+  readonly previous: string | null
+  /**
+   * With `after`, queue a follow-up of that event, which is appended exactly once. An event must get the same
+   * follow-ups, in the same order, each time that it is delivered.
+   */
+  readonly append: QueueFollowUp & Context<Config, View>['append']
+  /**
+   * Append the queued follow-ups. Only a hand-written store calls this, once, right before it commits.
+   *
+   * @returns what it must save with the position, and return from `resume` as `followUp`
+   */
+  readonly flush: () => Promise<string | null>
+}
+
+/** The position of the last event in a store, or null if it has none; with follow-ups, also what `flush` returned. */
+export type Stored = string | null | { readonly position: string | null, readonly followUp: string | null }
+
+export interface Consumer<Config = unknown, Events = EventSchemas, View = unknown> {
+  readonly events: Events & NoInfer<ConsumedEvents>
   /** Start with the oldest event that the log keeps. By default, a new consumer gets only later events. */
   readonly from?: 'oldest'
   /**
    * Store the fence and read the stored position, in one transaction. With it, each event is applied exactly once. It
    * is called at each start and after every failed `apply`, because the answer to a commit can be lost.
-   *
-   * @returns the position of the last event that the store has, or null if it has none
    */
-  readonly resume?: (context: ConsumerContext<Config, View>) => Promise<string | null> | string | null
+  readonly resume?: (context: ConsumerContext<Config, View>) => Promise<Stored> | Stored
+  /** Also call `resume` after ten seconds without events, to notice a store that has lost its latest work. */
+  readonly recheck?: boolean
+  /** Set by `inPostgres` and `inSqlite` without `initialPosition`: it cannot continue the work of another consumer. */
+  readonly startsEmpty?: boolean
   /** Apply one or more events, in the order of the log. If it throws, they are delivered again. */
   readonly apply: (
-    events: readonly [EventOf<Events>, ...Array<EventOf<Events>>], context: ConsumerContext<Config, View>
+    events: readonly [EventOf<Events>, ...Array<EventOf<Events>>], context: ApplyContext<Config, View>
   ) => unknown
 }
 
+/** Consumers as the runner uses them. */
 export type Consumers = Readonly<Record<string, Consumer>>
+export type GivenConsumers = Readonly<Record<string, Omit<Consumer, 'events'> & { readonly events: ConsumedEvents }>>
+
+/** Give each consumer its schemas by type. `manifestConsumers` reports whatever else a list may contain. */
+export const withSchemas = (given: GivenConsumers): Consumers =>
+  Object.fromEntries(Object.entries(given).map(([name, consumer]) => {
+    const listed: unknown = consumer?.events
+    if (!Array.isArray(listed)) return [name, consumer as Consumer]
+    return [name, { ...consumer, events: Object.fromEntries(listed.map(one => [one?.type, one?.schema])) }]
+  }))
 
 /**
  * The consumers as the manifest has them. Agents up to 0.1.5 refuse a manifest with this field, which keeps them from
@@ -60,8 +103,11 @@ export function manifestConsumers (
   const consumes = Object.entries(consumers).map(([name, consumer]) => {
     const problem = consumerProblem(Object(consumer))
     if (problem !== null) throw new HivemindError(manifestError(`consumes.${name}.${problem}`))
-    const { events, from = 'now' as const, resume } = consumer
-    return { name, events: Object.keys(events), from, resumes: resume !== undefined }
+    const { events, from = 'now' as const, resume, recheck, startsEmpty } = consumer
+    return {
+      name, events: Object.keys(events), from, resumes: resume !== undefined,
+      ...recheck && { rechecks: recheck }, ...startsEmpty && { startsEmpty }
+    }
   })
   if (consumes.length === 0) return {}
   if (holders === 'every') return { consumes }
@@ -72,12 +118,14 @@ export function manifestConsumers (
   return { consumes }
 }
 
-function consumerProblem ({ events, from: _from, resume, apply, ...others }: Consumer): string | null {
+function consumerProblem (consumer: Consumer): string | null {
+  const { events, from: _from, startsEmpty: _startsEmpty, resume, recheck, apply, ...others } = consumer
   const [unknown] = Object.keys(others)
-  if (unknown !== undefined) return `${unknown}: expected only events, from, resume and apply`
+  if (unknown !== undefined) return `${unknown}: expected only events, from, resume, recheck and apply`
   if (typeof apply !== 'function') return 'apply: expected a function'
   if (resume !== undefined && typeof resume !== 'function') return 'resume: expected a function'
+  if (recheck && resume === undefined) return 'recheck: expected it beside resume'
   const schemas = Object.values(events ?? {})
   const areSchemas = schemas.length > 0 && schemas.every(schema => typeof schema?.safeParse === 'function')
-  return areSchemas ? null : 'events: expected a zod schema for each type of event'
+  return areSchemas ? null : 'events: expected a zod schema for each type of event, or a list from defineEvent'
 }

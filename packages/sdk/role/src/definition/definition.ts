@@ -1,9 +1,10 @@
 /** `defineRole`: types and checks a role as its author writes it, and turns it into the form that the runner uses. */
-import { type ErrorDetails, HivemindError } from '@hivemind/base'
-import type { z } from 'zod'
+import { type ErrorDetails, HivemindError, isNodeEventType } from '@hivemind/base'
+import * as z from 'zod'
 import type { ActionContext, Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
 import { defaultsOf } from '../kinds/defaults.ts'
+import type { EventType } from '../kinds/event-type.ts'
 import type { Kind } from '../kinds/kind.ts'
 import type { WatchedRow } from '../kinds/typed-rows.ts'
 import {
@@ -19,7 +20,11 @@ import type { ResourceRow, RoleState, Self } from '../state/state.ts'
 import type { StateTracker } from '../state/state-tracker.ts'
 import { type Ask, broadcastsOf, type Receive } from './asks.ts'
 import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
-import { type Consumer, type Consumers, type EventSchemas, manifestConsumers } from './consumers.ts'
+import {
+  type Consumer, type Consumers, type EventSchemas, type GivenConsumers, manifestConsumers,
+  withSchemas
+} from './consumers.ts'
+import { manifestEvents, typedEvents } from './events.ts'
 import {
   type Action, type AnyAction, manifestAction, type Release, type ReleaseDetails, type ReleaseReason,
   type ResourceVerdict, type ResourceWrite, releaseOf, runAction, type Sleep, sleepOf
@@ -39,7 +44,9 @@ export interface ConfigCheck<Config> {
 }
 
 type Inputs = Readonly<Record<string, z.ZodType<Readonly<Record<string, unknown>>>>>
-type EventsByConsumer = Readonly<Record<string, EventSchemas>>
+/** The compiler checks a store last, so its events are still unknown when those of the other consumers are inferred. */
+type EventsByConsumer = Readonly<Record<string, unknown>>
+type SchemasByConsumer = Readonly<Record<string, EventSchemas>>
 
 /** A state for `hivemind role test`. */
 export interface Sample {
@@ -53,14 +60,16 @@ export interface Sample {
 
 type Collector<Config, View, Item> = (context: Context<Config, View>) => Promise<readonly Item[]> | readonly Item[]
 
-type PlainParts = Omit<ManifestInput, 'actions' | 'consumes' | 'processes' | 'publishes' | 'feedKiB' | keyof KindParts>
+type PlainParts = Omit<
+  ManifestInput, 'actions' | 'consumes' | 'events' | 'sdk' | 'processes' | 'publishes' | 'feedKiB' | keyof KindParts
+>
 
 export interface RoleDefinition<
   Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs,
-  Events extends EventsByConsumer = EventsByConsumer, Watched extends Kind | string = string
+  Events extends EventsByConsumer = SchemasByConsumer, Watched extends Kind | string = string
 > extends PlainParts, KindParts<Watched> {
   /** Schema of its configuration. A field without a default must be set when the role is enabled. */
-  readonly config: Schema
+  readonly config?: Schema
   /**
    * Check settings beyond their schema: whether a key file can be read, or an address belongs to the node. It runs
    * before they are written to the log, and again on each node that starts the role. A node that cannot use new
@@ -83,13 +92,13 @@ export interface RoleDefinition<
   ) => ResourceVerdict
   /** Say what a change would take away, given the present view and settings. It must be pure; viewers can ask it. */
   readonly losses?: Losses<z.output<Schema>, NoInfer<View>>
-  /** Select the part of the state that matters. It must be pure, and return JSON. */
-  readonly select: (state: RoleState<WatchedRow<Watched>>, config: z.output<Schema>) => View
+  /** Select the part of the state that matters. It must be pure, and return JSON. By default the view is null. */
+  readonly select?: (state: RoleState<WatchedRow<Watched>>, config: z.output<Schema>) => View
   /**
    * Make the managed system match the view. It is called with each new view, after a failure, and at every start, so it
    * must be idempotent.
    */
-  readonly reconcile: (view: View, context: Context<z.output<Schema>, NoInfer<View>>) => Promise<void> | void
+  readonly reconcile?: (view: View, context: Context<z.output<Schema>, NoInfer<View>>) => Promise<void> | void
   /**
    * Clean up when this node stops working for the role. It is called when `reconcile` and all actions have ended, or,
    * if the process or the agent was down, in a process that is started for it. Writes are refused if another node holds
@@ -152,6 +161,8 @@ export interface RoleDefinition<
   readonly receives?: Readonly<Record<string, Receive<z.output<Schema>, NoInfer<View>>>>
   /** Commands that it adds to the command line, by name: `hivemind ROLE NAME`. Each sends one of its asks. */
   readonly commands?: Readonly<Record<string, CommandInput>>
+  /** Types from `defineEvent` that it declares to the cluster, which then checks every append. It may append them. */
+  readonly events?: readonly EventType[]
   /** Durable consumers of events, by name. They start after the first `reconcile`, and run in parallel with it. */
   readonly consumes?: { readonly [Name in keyof Events]: Consumer<z.output<Schema>, Events[Name], NoInfer<View>> }
   /** Actions for tasks, by name. An action runs in parallel with `reconcile`. */
@@ -172,7 +183,7 @@ export interface RoleDefinition<
 /** A role with a large state: instead of `select`, a tracker gets the changes, so that each costs what it touches. */
 export interface TrackingRoleDefinition<
   Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs,
-  Events extends EventsByConsumer = EventsByConsumer, Watched extends Kind | string = string
+  Events extends EventsByConsumer = SchemasByConsumer, Watched extends Kind | string = string
 > extends Omit<RoleDefinition<Schema, View, Actions, Events, Watched>, 'select'> {
   readonly track: (config: z.output<Schema>) => StateTracker<View>
   readonly select?: undefined
@@ -218,6 +229,8 @@ export interface Role {
   readonly consumers?: Consumers
   /** The kinds from `defineKind` that it reads, by name. Absent in roles of earlier releases. */
   readonly typedKinds?: ReadonlyMap<string, Kind>
+  /** The types from `defineEvent` that it names, by name. Absent in roles of earlier releases. */
+  readonly typedEvents?: ReadonlyMap<string, EventType>
   /** Absent for roles that run none. */
   readonly programs?: Readonly<Record<string, Program>>
   /** Absent for roles without commands. */
@@ -249,17 +262,22 @@ export function defineRole<
 ): Role & { readonly mark: typeof MARK } {
   checkDefinition(definition)
   const {
-    config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
+    config: schema = z.object({}), checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health,
+    asks = {}, events = [],
     commands = {}, samples = [{ state: {} }], actions, processes = {}, release, releaseMs, every = {},
     schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, problems,
     metrics, ports, sleep, pending, endsChildren, stallMs, losses, consumes, ...rest
   } = { track: undefined, ...definition }
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
-  const consumers = (consumes ?? {}) as Consumers
+  const givenConsumers = (consumes ?? {}) as GivenConsumers
+  const consumers = withSchemas(givenConsumers)
+  const eventTypes = typedEvents({ ...definition, consumes: givenConsumers })
+  const plain = withLastRuns({ ...rest, ...manifestKinds(rest) }, schedules)
   const manifest = readManifest({
-    ...withLastRuns({ ...rest, ...manifestKinds(rest) }, schedules), ...topicsOf(publishes),
-    actions: [...actionsByName].map(manifestAction), processes: templates, ...manifestConsumers(consumers, rest)
+    ...plain, ...manifestEvents(eventTypes, events, plain.proposes), ...topicsOf(publishes),
+    actions: [...actionsByName].map(manifestAction), processes: templates, ...manifestConsumers(consumers, rest),
+    ...(eventTypes.size > 0 || needsLaterSdk(definition, consumers)) && { sdk: '0.1.7' }
   })
   if ('code' in manifest) throw new HivemindError(manifest)
   type Config = z.output<Schema>
@@ -269,9 +287,10 @@ export function defineRole<
   const checkByKinds = checkingKinds(kinds, checkResource as Role['checkResource'])
   const checks = checksOf({ checkConfig, checkResource: checkByKinds, initialConfig, losses })
   const ownAsks = lossesAsk(checks, schema, defaultsOf(manifest.kinds))
+  const stores = Object.values(consumers).filter(({ recheck }) => recheck)
   return {
     mark: MARK, manifest, samples, systemPackages, configSchema: schema, problems, metrics, ports, consumers,
-    typedKinds: kinds, commands: readCommands(commands, asks as Role['asks']),
+    typedKinds: kinds, typedEvents: eventTypes, commands: readCommands(commands, asks as Role['asks']),
     ...broadcastsOf(broadcasts, receives, { ...asks as Role['asks'], ...ownAsks }),
     readConfig (raw) {
       const read = schema.safeParse(raw)
@@ -281,14 +300,20 @@ export function defineRole<
     ...checks,
     select: (state, config) => select?.(readState(state), config as Config) ?? null,
     ...track === undefined ? {} : { track: (config: unknown) => track(config as Config) },
-    reconcile: async (view, context) => { await reconcile(view as View, context as Given) },
+    reconcile: async (view, context) => { await reconcile?.(view as View, context as Given) },
     ready: async context => ready === undefined || await ready(context as Given),
     ...pending !== undefined && { pending }, ...endsChildren === true && { endsChildren }, ...stallLimitOf(stallMs),
     health: health === undefined ? null : async context => await health(context as Given),
     ...releaseOf(release, releaseMs), timedWork: timedWorkOf(every, schedules), limits: limitsOf({ memoryMiB, nice }),
-    ...programs, ...sleepOf(sleep, { processes: programs.programs, receives, schedules, health }),
+    ...programs, ...sleepOf(sleep, { processes: programs.programs, receives, schedules, health, stores }),
     act: async (name, input, context) => await runAction(actionsByName.get(name), name, input, context)
   }
+}
+
+/** Whether a definition has or lacks something that the SDK of 0.1.6 would refuse. */
+function needsLaterSdk ({ config, select, track, reconcile, events }: Parts, consumers: Consumers): boolean {
+  return [config, track ?? select, reconcile].includes(undefined) || events !== undefined ||
+    Object.values(consumers).some(one => 'recheck' in one || Object.keys(one.events).some(isNodeEventType))
 }
 
 /** Schedules that catch up write when they ran last, unless each node remembers it for itself. */
@@ -333,6 +358,8 @@ interface Parts {
   readonly select?: unknown
   readonly track?: unknown
   readonly reconcile?: unknown
+  readonly watches?: unknown
+  readonly events?: unknown
   readonly asks?: Readonly<Record<string, Parameters<typeof permissionProblem>[0]>>
 }
 
@@ -342,13 +369,17 @@ function checkDefinition (definition: Parts | undefined): void {
   if (problem !== null) throw new HivemindError(manifestError(problem))
 }
 
-function problemOf ({ config, select, track, reconcile, asks = {} }: Parts): string | null {
-  if (typeof (config as { readonly safeParse?: unknown } | null | undefined)?.safeParse !== 'function')
-    return 'config: expected a zod schema; a role without settings has z.object({})'
-  if (typeof reconcile !== 'function') return 'reconcile: expected a function'
+function problemOf ({ config, select, track, reconcile, watches, asks = {} }: Parts): string | null {
+  if (config !== undefined && typeof Object(config).safeParse !== 'function')
+    return 'config: expected a zod schema, such as z.object({ port: z.int() })'
+  if (reconcile !== undefined && typeof reconcile !== 'function') return 'reconcile: expected a function'
   for (const [name, ask] of Object.entries(asks)) {
     const problem = permissionProblem(ask)
     if (problem !== null) return `asks.${name}.${problem}`
+  }
+  if ((track ?? select) === undefined) {
+    const isDeaf = reconcile !== undefined && watches !== undefined
+    return isDeaf ? 'select: expected a function, or reconcile would never see what the role watches' : null
   }
   return typeof (track ?? select) === 'function' ? null : 'select: expected a function, or "track"'
 }

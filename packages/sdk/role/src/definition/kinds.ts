@@ -1,5 +1,6 @@
 /** The kinds in the definition of a role: their form in the manifest, and how its hooks get their resources. */
 import { HivemindError } from '@hivemind/base'
+import type { EventType } from '../kinds/event-type.ts'
 import type { Kind } from '../kinds/kind.ts'
 import { logSchemaOf } from '../kinds/log-schema.ts'
 import { readByKind, rowReader } from '../kinds/typed-rows.ts'
@@ -19,7 +20,9 @@ export interface KindParts<Watched extends Kind | string = Kind | string> {
   /** The state that it needs. The resources of a kind from `defineKind` have its type in `select`. */
   readonly watches?: WithResources<ManifestInput['watches'], Watched> | undefined
   /** What it may write. */
-  readonly proposes?: WithResources<ManifestInput['proposes'], Kind | string> | undefined
+  readonly proposes?: Omit<WithResources<ManifestInput['proposes'], Kind | string>, 'events'> & {
+    readonly events?: ReadonlyArray<EventType | string> | undefined
+  } | undefined
 }
 
 const isKind = (value: unknown): value is Kind => typeof Object(value).schema?.safeParse === 'function'

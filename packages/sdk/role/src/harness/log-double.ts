@@ -1,7 +1,7 @@
 /** The events of a test harness, and their delivery to the consumers of its role. */
 import { randomBytes } from 'node:crypto'
 import type { Consumers, LoggedEvent } from '../definition/consumers.ts'
-import type { ConsumerOutcome } from '../protocol/consumers.ts'
+import type { ConsumerOutcome, Restriction } from '../protocol/consumers.ts'
 import type { Runner } from '../runner/runner.ts'
 
 /** The events that each consumer has applied, by its name. */
@@ -11,6 +11,7 @@ interface Delivery { readonly runner: Pick<Runner, 'consume'>, readonly consumer
 
 export class LogDouble {
   readonly #consumers: Consumers
+  readonly #restrictions: Restriction[]
   readonly #events: LoggedEvent[] = []
   /** Each harness has a history of its own, so a position that an earlier test has stored is noticed. */
   readonly #history = randomBytes(6).toString('hex')
@@ -19,7 +20,14 @@ export class LogDouble {
   /** These stay one batch behind, as those of an agent may when it crashes. */
   readonly #checkpoints = new Map<string, number>()
 
-  constructor (consumers: Consumers) { this.#consumers = consumers }
+  constructor (consumers: Consumers, restrictions: Restriction[]) {
+    this.#consumers = consumers
+    this.#restrictions = restrictions
+  }
+
+  payloadsOf (type: string): unknown[] {
+    return this.#events.filter(event => event.type === type).map(({ payload }) => structuredClone(payload))
+  }
 
   append (index: number, type: string, payload: unknown, actor: string): LoggedEvent {
     const stored: unknown = JSON.parse(JSON.stringify(payload))
@@ -41,6 +49,7 @@ export class LogDouble {
 
   async #deliverTo (delivery: Delivery): Promise<readonly LoggedEvent[]> {
     const { consumer } = delivery
+    if (this.#consumers[consumer]?.recheck) this.#applied.delete(consumer)
     const after = this.#applied.get(consumer) ?? await this.#startOf(delivery)
     this.#applied.set(consumer, after)
     const schemas = this.#consumers[consumer]?.events ?? {}
@@ -66,7 +75,10 @@ export class LogDouble {
     const { runner, consumer, lineage } = delivery
     const last = events.at(-1)
     if (last === undefined) return
-    const outcome = await runner.consume({ type: 'apply', consumer, lineage, events: structuredClone(events) })
+    const outcome = await runner.consume({
+      type: 'apply', consumer, lineage, events: structuredClone(events), restrictions: this.#restrictions,
+      previous: this.#events.find(({ index }) => index === after)?.position
+    })
     if (outcome.type === 'applied') {
       this.#checkpoints.set(consumer, after)
       this.#applied.set(consumer, last.index)

@@ -1,6 +1,6 @@
 /**
- * Turns a kind into the subset of JSON Schema that the log checks. Whatever else zod can check is refused, because the
- * log would accept resources that the role cannot read.
+ * Turns a kind or a type of events into the subset of JSON Schema that the log checks. Whatever else zod can check is
+ * refused, because the log would accept values that the role cannot read.
  *
  * `_zod.def` is zod's interface for libraries (https://zod.dev/packages/core). The schemas may come from another copy
  * of zod, so nothing here uses `instanceof`.
@@ -8,6 +8,7 @@
 import { HivemindError } from '@hivemind/base'
 import * as z from 'zod'
 import { manifestError } from '../manifest/manifest.ts'
+import type { EventType } from './event-type.ts'
 import type { Kind } from './kind.ts'
 
 type JsonSchema = z.core.JSONSchema.JSONSchema
@@ -25,24 +26,47 @@ const WRITTEN_NAMES: Readonly<Record<string, string>> = {
   starts_with: 'startsWith', ends_with: 'endsWith', greater_than: 'gt or positive', less_than: 'lt or negative'
 }
 
-/** @throws {HivemindError} HIVE_ROLE_MANIFEST with the field and the check that the log cannot make */
-export function logSchemaOf ({ name, schema }: Kind): LogSchema {
-  refuseOtherChecks(schema, name, LEVELS_MAX)
-  return inSubset(z.toJSONSchema(schema, { io: 'input' })) as LogSchema
+/** What differs between kinds and types of events. */
+interface Dialect {
+  readonly part: string
+  readonly subject: string
+  /** Where an author makes the checks that the log cannot. */
+  readonly otherChecks: string
+  readonly strictProblem: string
+  readonly allowsUnknownFields: boolean
 }
 
-function refuse (path: string, what: string): never {
-  throw new HivemindError(manifestError(
-    `kinds: ${path} uses ${WRITTEN_NAMES[what] ?? what}, which the cluster cannot check. A kind may use string, int, ` +
-    'number, boolean, enum, literal, array and object, with min, max, optional and default; check the rest in checkResource'
-  ))
-}
-
-function refuseStrict (path: string): never {
-  throw new HivemindError(manifestError(
-    `kinds: ${path} uses strictObject, which cannot read a resource with a field of another version of the role. ` +
+const KINDS: Dialect = {
+  part: 'kinds', subject: 'A kind', otherChecks: 'checkResource', allowsUnknownFields: false,
+  strictProblem: 'cannot read a resource with a field of another version of the role. ' +
     'Use object: the cluster refuses unknown fields anyway'
+}
+
+const EVENTS: Dialect = {
+  part: 'events', subject: 'An event', otherChecks: 'the producer', allowsUnknownFields: true,
+  strictProblem: 'cannot read an event with a field of a later version. Use object'
+}
+
+/** @throws {HivemindError} HIVE_ROLE_MANIFEST with the field and the check that the log cannot make */
+export const logSchemaOf = ({ name, schema }: Kind): LogSchema => convert(KINDS, name, schema)
+
+/** @throws {HivemindError} as `logSchemaOf` */
+export const eventSchemaOf = ({ type, schema }: EventType): LogSchema => convert(EVENTS, type, schema)
+
+function convert (dialect: Dialect, name: string, schema: z.ZodType): LogSchema {
+  refuseOtherChecks(dialect, schema, name, LEVELS_MAX)
+  return inSubset(dialect, z.toJSONSchema(schema, { io: 'input' })) as LogSchema
+}
+
+function refuse ({ part, subject, otherChecks }: Dialect, path: string, what: string): never {
+  throw new HivemindError(manifestError(
+    `${part}: ${path} uses ${WRITTEN_NAMES[what] ?? what}, which the cluster cannot check. ${subject} may use string, ` +
+    `int, number, boolean, enum, literal, array and object, with min, max, optional and default; check the rest in ${otherChecks}`
   ))
+}
+
+function refuseStrict ({ part, strictProblem }: Dialect, path: string): never {
+  throw new HivemindError(manifestError(`${part}: ${path} uses strictObject, which ${strictProblem}`))
 }
 
 const takesAnything = ({ _zod: { def } }: z.core.$ZodType): boolean => def.type === 'unknown' || def.type === 'any'
@@ -52,40 +76,41 @@ function checksOf ({ _zod: { def } }: z.core.$ZodType): readonly Check[] {
   return [...'check' in def ? [def as Check] : [], ...(def.checks ?? []).map(({ _zod }) => _zod.def)]
 }
 
-function refuseOtherChecks (schema: z.core.$ZodType, path: string, levels: number): void {
-  if (levels === 0) refuse(path, `more than ${LEVELS_MAX} levels`)
+function refuseOtherChecks (dialect: Dialect, schema: z.core.$ZodType, path: string, levels: number): void {
+  if (levels === 0) refuse(dialect, path, `more than ${LEVELS_MAX} levels`)
   const { def } = (schema as z.core.$ZodTypes)._zod
-  if ('coerce' in def && def.coerce === true) refuse(path, 'coerce')
+  if ('coerce' in def && def.coerce === true) refuse(dialect, path, 'coerce')
   const checks = checksOf(schema)
   const isWhole = checks.some(({ check, format }) => check === 'number_format' && format?.includes('int') === true)
   for (const { check = '', format, inclusive } of checks) {
     const isBound = (check === 'greater_than' || check === 'less_than') && (inclusive === true || isWhole)
-    if (!isBound && !LOGGED_CHECKS.has(check)) refuse(path, format ?? check)
+    if (!isBound && !LOGGED_CHECKS.has(check)) refuse(dialect, path, format ?? check)
   }
   switch (def.type) {
     case 'string': case 'number': case 'boolean': case 'enum': case 'literal': return
     case 'optional': case 'nonoptional': case 'default': case 'prefault': case 'readonly':
-      return refuseOtherChecks(def.innerType, path, levels)
+      return refuseOtherChecks(dialect, def.innerType, path, levels)
     case 'array':
-      return takesAnything(def.element) ? undefined : refuseOtherChecks(def.element, `${path}[]`, levels - 1)
+      return takesAnything(def.element) ? undefined : refuseOtherChecks(dialect, def.element, `${path}[]`, levels - 1)
     case 'record': {
       const takesAnyKey = def.keyType._zod.def.type === 'string' && checksOf(def.keyType).length === 0
       if (takesAnyKey && takesAnything(def.valueType)) return
-      return refuse(path, 'a record other than z.record(z.string(), z.unknown())')
+      return refuse(dialect, path, 'a record other than z.record(z.string(), z.unknown())')
     }
     case 'object': {
       const { catchall, shape } = def
-      if (catchall?._zod.def.type === 'never') refuseStrict(path)
-      if (catchall !== undefined && !takesAnything(catchall)) refuse(path, 'catchall')
-      for (const [name, field] of Object.entries(shape)) refuseOtherChecks(field, `${path}.${name}`, levels - 1)
+      if (catchall?._zod.def.type === 'never') refuseStrict(dialect, path)
+      if (catchall !== undefined && !takesAnything(catchall)) refuse(dialect, path, 'catchall')
+      for (const [name, field] of Object.entries(shape))
+        refuseOtherChecks(dialect, field, `${path}.${name}`, levels - 1)
       return
     }
-    default: return refuse(path, def.type)
+    default: return refuse(dialect, path, def.type)
   }
 }
 
-/** Say the same with the keywords of the log. An object refuses unknown fields unless it is loose or a record. */
-function inSubset (schema: JsonSchema): JsonSchema {
+/** Say the same with the keywords of the log. A kind refuses unknown fields, except in a loose object or a record. */
+function inSubset (dialect: Dialect, schema: JsonSchema): JsonSchema {
   const {
     $schema: _dialect, readOnly: _readOnly, propertyNames: _anyText, const: only, exclusiveMinimum, exclusiveMaximum,
     additionalProperties: others, items, properties, ...result
@@ -95,11 +120,13 @@ function inSubset (schema: JsonSchema): JsonSchema {
   if (typeof exclusiveMaximum === 'number') result.maximum = Math.ceil(exclusiveMaximum) - 1
   if (result.minimum === Number.MIN_SAFE_INTEGER) delete result.minimum
   if (result.maximum === Number.MAX_SAFE_INTEGER) delete result.maximum
-  if (typeof items === 'object' && 'type' in items) result['items'] = inSubset(items)
+  if (typeof items === 'object' && 'type' in items) result['items'] = inSubset(dialect, items)
   if (properties !== undefined) {
-    result['properties'] =
-      Object.fromEntries(Object.entries(properties).map(([name, field]) => [name, inSubset(field as JsonSchema)]))
+    result['properties'] = Object.fromEntries(
+      Object.entries(properties).map(([name, field]) => [name, inSubset(dialect, field as JsonSchema)])
+    )
   }
-  if (result.type === 'object' && typeof others !== 'object') result['additionalProperties'] = false
+  if (result.type === 'object' && typeof others !== 'object' && !dialect.allowsUnknownFields)
+    result['additionalProperties'] = false
   return result
 }

@@ -2,7 +2,7 @@
  * The manifest: what a role declares about itself, and what the log stores when the role is enabled. The log checks it
  * again (`@hivemind/control`); the check here tells the author which field is invalid.
  */
-import { type ErrorDetails, HivemindError, LIMITS, NAMES } from '@hivemind/base'
+import { type ErrorDetails, EVENT_AUTHORS, HivemindError, isNodeEventType, LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { errorOf } from '../errors.ts'
 import { named } from './named.ts'
@@ -19,6 +19,8 @@ const topics = z
   .array(named(NAMES.word))
   .max(LIMITS.roleWordsMax)
   .default([])
+const consumedType = z.string()
+  .refine(type => isNodeEventType(type) || NAMES.event.pattern.test(type), `expected ${NAMES.event.expected}`)
 
 export const manifest = z.strictObject({
   name: named(NAMES.role),
@@ -76,10 +78,21 @@ export const manifest = z.strictObject({
   /** Its consumers; set by `defineRole`, and absent for none. */
   consumes: z.array(z.strictObject({
     name: named(NAMES.role),
-    events: z.array(named(NAMES.event)).min(1).max(LIMITS.roleWordsMax),
+    events: z.array(consumedType).min(1).max(LIMITS.roleWordsMax),
     from: z.enum(['now', 'oldest']),
-    resumes: z.boolean()
+    resumes: z.boolean(),
+    rechecks: z.literal(true).optional(),
+    startsEmpty: z.literal(true).optional()
   })).min(1).max(LIMITS.roleConsumersMax).optional(),
+  /** The types from `defineEvent` that it declares, and those of other roles that it uses; set by `defineRole`. */
+  events: z.strictObject({
+    declares: z.array(z.strictObject({
+      type: named(NAMES.event), schema: z.record(z.string(), z.json()), needs: z.enum(EVENT_AUTHORS).optional()
+    })).max(LIMITS.roleWordsMax),
+    imports: z.array(named(NAMES.event))
+  }).optional(),
+  /** Set by `defineRole` for a role that needs the SDK of this release, so that earlier agents refuse it. */
+  sdk: z.literal('0.1.7').optional(),
   /** Templates of its processes; set by `defineRole`. */
   processes: z.array(template).max(LIMITS.templatesMax).default([]),
   /** Kinds of resources that it defines; set by `defineRole`. The log checks the keywords of their schemas. */

@@ -1,5 +1,5 @@
 /** What the agent asks of a role's consumer, and how such a call ends. Each consumer has one call at a time. */
-import { LIMITS } from '@hivemind/base'
+import { EVENT_AUTHORS, LIMITS } from '@hivemind/base'
 import * as z from 'zod'
 import type { LoggedEvent } from '../definition/consumers.ts'
 import { REPORT_MAX } from '../failures/error-report.ts'
@@ -9,19 +9,26 @@ export const CONSUMER_ERROR_MAX = 1_000
 const about = { consumer: z.string(), lineage: z.string() }
 const error = z.string().max(CONSUMER_ERROR_MAX)
 
+/** The cluster has checked the author of every event of that type after that entry. */
+const restriction = z.object({ type: z.string(), needs: z.enum(EVENT_AUTHORS), sinceIndex: z.int() })
+export type Restriction = z.output<typeof restriction>
+
 export const consumerCall = z.discriminatedUnion('type', [
   z.object({ type: z.literal('resume'), ...about }),
   /** The agent makes these records, so only their payloads are checked, by the schemas of the role. */
-  z.object({ type: z.literal('apply'), ...about, events: z.custom<readonly LoggedEvent[]>(Array.isArray) })
+  z.object({
+    type: z.literal('apply'), ...about, events: z.custom<readonly LoggedEvent[]>(Array.isArray),
+    previous: z.string().nullish(), restrictions: z.array(restriction).optional()
+  })
 ])
 export type ConsumerCall = z.output<typeof consumerCall>
 
 export const storedPosition = z.string().regex(/^[\x21-\x7e]+$/).max(LIMITS.positionBytesMax).nullable()
 
 export const consumerOutcome = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('resumed'), position: storedPosition }),
+  z.object({ type: z.literal('resumed'), position: storedPosition, followUp: storedPosition.optional() }),
   z.object({ type: z.literal('applied') }),
-  /** The payload of the event at that offset of the batch fails its schema. Nothing was applied. */
+  /** The event at that offset of the batch fails its schema, or its author was not checked. Nothing was applied. */
   z.object({ type: z.literal('invalid'), offset: z.int().min(0), error }),
   z.object({ type: z.literal('failed'), error, stack: z.string().max(REPORT_MAX).optional() }),
   /** The role was revoked, and it is unknown how far the call got. */

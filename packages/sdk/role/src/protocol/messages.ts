@@ -256,9 +256,14 @@ export const fromRole = z.discriminatedUnion('type', [
 ])
 export type FromRole = z.output<typeof fromRole>
 
+const ordinal = z.tuple([index, index])
+const numbering = z.union([z.object({ sequence: index }), z.object({ consumer: id, ordinal, after: ordinal })])
+
 /** Input of the requests BATCH_REQUEST and CHECK_REQUEST. */
 export const batchInput = z.object({
-  facts: z.array(fact.extend({ cause: cause.optional(), reason: text.optional() })).max(BATCH_MAX), cause
+  facts: z.array(fact.extend({ cause: cause.optional(), reason: text.optional(), once: numbering.optional() }))
+    .max(BATCH_MAX),
+  cause
 })
 
 /** Parse a message. @returns null when it is invalid */

@@ -1,22 +1,51 @@
 /**
- * Runs one call of a consumer: `resume`, or `apply` with checked payloads. Positions and retries are the agent's work,
+ * Runs one call of a consumer: `resume`, or `apply` with checked events. Positions and retries are the agent's work,
  * because they must outlive this process.
  */
 import { inspect } from 'node:util'
-import type { Consumer, ConsumerContext, LoggedEvent } from '../definition/consumers.ts'
+import { isAsStrict } from '@hivemind/base'
+import * as z from 'zod'
+import { FollowUps } from '../consumers/follow-ups.ts'
+import { type AppendOptions, eventFact, FOLLOW_UP_REQUEST } from '../context/appends.ts'
+import type { Context } from '../context/context.ts'
+import { untilAborted } from '../context/writes.ts'
+import type { ApplyContext, Consumer, ConsumerContext, LoggedEvent } from '../definition/consumers.ts'
+import type { Role } from '../definition/definition.ts'
 import { errorReport } from '../failures/error-report.ts'
+import type { EventType } from '../kinds/event-type.ts'
 import { describeIssue } from '../manifest/manifest.ts'
 import { CONSUMER_ERROR_MAX, type ConsumerCall, type ConsumerOutcome, storedPosition } from '../protocol/consumers.ts'
 import { locatedMessage } from '../source-location.ts'
+import type { RunnerHost } from './host.ts'
+
+type ApplyCall = ConsumerCall & { readonly type: 'apply' }
+type Batch = [LoggedEvent, ...LoggedEvent[]]
+
+interface Setting {
+  readonly role: Role
+  readonly host: Pick<RunnerHost, 'request'>
+  readonly consumer: Consumer
+  readonly context: ConsumerContext
+}
+
+const stored = z.union([
+  storedPosition.transform(position => ({ position })),
+  z.object({ position: storedPosition, followUp: storedPosition })
+])
 
 /** Never rejects. */
 export async function runConsumer (
-  consumer: Consumer | undefined, call: ConsumerCall, context: ConsumerContext
+  role: Role, host: Setting['host'], call: ConsumerCall, general: Context<unknown>
 ): Promise<ConsumerOutcome> {
+  const consumer = role.consumers?.[call.consumer]
   if (consumer === undefined) return failed(`there is no consumer "${call.consumer}"`)
+  const { name, holders } = role.manifest
+  const key = [name, call.consumer, ...holders === 'every' ? [general.self.id] : []].join('/')
+  const context = Object.assign(general, { lineage: call.lineage, consumer: key })
+  const setting = { role, host, consumer, context }
   try {
     await context.confirm() // The call may have waited in the pipe of a frozen process.
-    const outcome = await (call.type === 'resume' ? resume(consumer, context) : apply(consumer, call.events, context))
+    const outcome = await (call.type === 'resume' ? resume(setting) : apply(setting, call))
     // A function that obeys its signal may return before its work is done.
     return context.signal.aborted ? { type: 'interrupted' } : outcome
   } catch (error) {
@@ -28,26 +57,66 @@ export async function runConsumer (
 const failed = (error: string): ConsumerOutcome & { readonly type: 'failed' } =>
   ({ type: 'failed', error: error.slice(0, CONSUMER_ERROR_MAX) })
 
-async function resume (consumer: Consumer, context: ConsumerContext): Promise<ConsumerOutcome> {
+async function resume ({ consumer, context }: Setting): Promise<ConsumerOutcome> {
   const found = await consumer.resume?.(context)
-  const { success, data: position } = storedPosition.safeParse(found)
-  if (success) return { type: 'resumed', position }
+  const { success, data } = stored.safeParse(found)
+  if (success) return { type: 'resumed', ...data }
   return failed(`resume must return the position of an event or null, and returned ${inspect(found)}`)
 }
 
-async function apply (
-  consumer: Consumer, events: readonly LoggedEvent[], context: ConsumerContext
-): Promise<ConsumerOutcome> {
+async function apply (setting: Setting, call: ApplyCall): Promise<ConsumerOutcome> {
   const checked: LoggedEvent[] = []
-  for (const event of events) {
-    const read = consumer.events[event.type]?.safeParse(event.payload)
+  for (const event of call.events) {
+    const read = setting.consumer.events[event.type]?.safeParse(event.payload)
     if (read === undefined) return failed(`the consumer does not declare the event ${event.type}`)
-    if (!read.success)
-      return { type: 'invalid', offset: checked.length, error: `${event.type}: ${describeIssue(read.error)}` }
+    const problem = read.success ? authorProblem(setting.role, call, event) : describeIssue(read.error)
+    if (problem !== null) return { type: 'invalid', offset: checked.length, error: `${event.type}: ${problem}` }
     checked.push({ ...event, payload: read.data })
   }
-  if (isFilled(checked)) await consumer.apply(checked, context)
+  if (isFilled(checked)) await applyBatch(setting, call, checked)
   return { type: 'applied' }
 }
 
-const isFilled = (events: LoggedEvent[]): events is [LoggedEvent, ...LoggedEvent[]] => events.length > 0
+const isFilled = (events: LoggedEvent[]): events is Batch => events.length > 0
+
+/** A consumer relies on the restriction of a type, so it must not get an event that anybody may have appended. */
+function authorProblem (role: Role, { restrictions }: ApplyCall, { type, index }: LoggedEvent): string | null {
+  const expected = role.typedEvents?.get(type)?.needs
+  const enforced = restrictions?.find(one => one.type === type)
+  if (!isAsStrict(enforced?.needs, expected))
+    return `its author was not checked, because no role declares the type with needs: '${expected}'`
+  if (enforced === undefined || index > enforced.sinceIndex) return null
+  return `its author was not checked, because needs: '${enforced.needs}' was declared later, in entry ${enforced.sinceIndex}`
+}
+
+async function applyBatch (setting: Setting, call: ApplyCall, events: Batch): Promise<void> {
+  const { role, host, consumer, context } = setting
+  const followUps = new FollowUps(call.consumer, call.events)
+  const send = async (): Promise<void> =>
+    await untilAborted(followUps.send(context.proposeAll, context.progress), context.signal)
+  const flush = async (): Promise<string | null> => {
+    await send()
+    if (role.manifest.proposes.events.length === 0) return null
+    const input = { consumer: call.consumer, after: call.events.at(-1)?.index }
+    return await host.request(FOLLOW_UP_REQUEST, input, context.fence) as string | null
+  }
+  const terms = { previous: call.previous ?? null, append: queueingAppend(setting, followUps), flush }
+  try {
+    await consumer.apply(events, Object.assign(context, terms))
+  } finally { followUps.close() }
+  if (!followUps.hasUnsent) return
+  await send()
+  if (consumer.resume !== undefined)
+    throw new Error('apply must await context.flush() before it commits, or a crash loses its follow-ups')
+}
+
+function queueingAppend ({ consumer, context: { append } }: Setting, followUps: FollowUps): ApplyContext['append'] {
+  return ((type: EventType, payload: never, options: AppendOptions & { readonly after?: LoggedEvent } = {}) => {
+    if (options.sequence !== undefined) return append(type, payload, options)
+    if (options.after === undefined)
+      throw new TypeError('append: a consumer needs { after: event }, or a second delivery would append it again')
+    if (consumer.resume !== undefined && consumer.recheck !== true)
+      throw new TypeError('append: use inPostgres or inSqlite, or give this store "recheck" and context.flush()')
+    return followUps.add(eventFact(type, payload), options.after)
+  }) as ApplyContext['append']
+}

@@ -1,6 +1,7 @@
 /** Builds the `context` for one call of a role's code, from the runner's host and the role's fence. */
 
 import { HivemindError } from '@hivemind/base'
+import { makeAppends } from '../context/appends.ts'
 import type { Context } from '../context/context.ts'
 import { makeMembership } from '../context/membership.ts'
 import { factProblem, makeBroadcast, observationProblem, serveRequest } from '../context/publishing.ts'
@@ -10,7 +11,7 @@ import {
 import { makeResources } from '../context/resources.ts'
 import { makeSecretReader, makeSecretWriter } from '../context/secrets.ts'
 import { withKinds } from '../context/typed-resources.ts'
-import { makePropose, makeProposeAll } from '../context/writes.ts'
+import { makePropose, makeProposeAll, untilAborted } from '../context/writes.ts'
 import type { Role } from '../definition/definition.ts'
 import { errorOf } from '../errors.ts'
 import { describeIssue } from '../manifest/manifest.ts'
@@ -42,10 +43,11 @@ export function makeContext (role: Role, host: RunnerHost, call: Call): Context<
   const propose = makePropose((fact, cause, reason) => host.propose(fact, fence(), cause, { reason }), signal, cause)
   const request = async (name: string, input: unknown): Promise<unknown> => await host.request(name, input, fence())
   const resources = makeResources(propose, async query => await request('resource', query) as ResourceRow | null)
+  const proposeAll = makeProposeAll(request, signal, cause)
   const context: Context<unknown> = {
     self, cluster, config, index, degraded, signal, propose, progress,
     get fence () { return fence() },
-    proposeAll: makeProposeAll(request, signal, cause),
+    proposeAll, ...makeAppends(async (...writes) => await untilAborted(proposeAll(...writes), signal), request),
     refresh: makeRefresh(request, signal), silentMs: makeSilence(request, signal),
     ...makeSecretReader(role.manifest, request), ...makeSecretWriter(role.manifest, signal, request),
     get view () { return views.view },

@@ -5,6 +5,7 @@
  */
 
 import { HivemindError } from '@hivemind/base'
+import { SEQUENCE_REQUEST } from '../context/appends.ts'
 import {
   ADDRESSES_REQUEST, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SILENCE_REQUEST
 } from '../context/queries.ts'
@@ -71,8 +72,10 @@ export interface AskCaller extends AskTerms {
   readonly announced?: (losses: readonly string[]) => void
 }
 
-const READS: ReadonlySet<string> =
-  new Set([ADDRESSES_REQUEST, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SECRET_REQUEST, SILENCE_REQUEST])
+const READS: ReadonlySet<string> = new Set([
+  ADDRESSES_REQUEST, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SECRET_REQUEST, SEQUENCE_REQUEST,
+  SILENCE_REQUEST
+])
 const SKIPPED: ReadonlySet<string> = new Set(['broadcast', SECRET_WRITE_REQUEST])
 
 type ResourceChange = ProposedChange & { readonly type: 'resource' }

@@ -293,8 +293,8 @@ export class Runner {
    */
   async consume (call: ConsumerCall, progress: () => void = () => {}): Promise<ConsumerOutcome> {
     if (this.#input === null) return { type: 'interrupted' }
-    const context = Object.assign(this.#context(this.#input, this.signal, { progress }), { lineage: call.lineage })
-    return await this.#track(runConsumer(this.#role.consumers?.[call.consumer], call, context))
+    const context = this.#context(this.#input, this.signal, { progress })
+    return await this.#track(runConsumer(this.#role, this.#host, call, context))
   }
 
   async #track<Result> (work: Promise<Result>): Promise<Result> {

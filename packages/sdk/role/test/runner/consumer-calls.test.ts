@@ -17,6 +17,13 @@ const batch = (...payloads: unknown[]): ConsumerCall => ({
 })
 const contextWith = (signal = new AbortController().signal): ConsumerContext =>
   ({ signal, async confirm () {} }) as ConsumerContext
+const run = (consumer: Consumer | undefined, call: ConsumerCall, context: ConsumerContext) =>
+  runConsumer(
+    { ...defineRole(BASE), consumers: { orders: consumer as Consumer } },
+    { async request () {} },
+    call,
+    context
+  )
 
 t.test('a wrong declaration is refused with the name of its field', async t => {
   for (const [over, message] of [
@@ -48,20 +55,20 @@ t.test('apply gets typed and parsed payloads, and nothing of a batch with an inv
       }
     }
   })
-  t.match(await runConsumer(consumers?.['orders'], batch('1', null), contextWith()), { type: 'invalid', offset: 1 })
-  t.same(await runConsumer(consumers?.['orders'], batch('2', '3'), contextWith()), { type: 'applied' })
+  t.match(await run(consumers?.['orders'], batch('1', null), contextWith()), { type: 'invalid', offset: 1 })
+  t.same(await run(consumers?.['orders'], batch('2', '3'), contextWith()), { type: 'applied' })
   t.strictSame(cents, [2, 3])
 })
 
 t.test('an apply that returns because the role was revoked does not count', async t => {
   const revocation = new AbortController()
   const consumer = { ...orders, apply: () => revocation.abort() }
-  t.same(await runConsumer(consumer, batch(1), contextWith(revocation.signal)), { type: 'interrupted' })
+  t.same(await run(consumer, batch(1), contextWith(revocation.signal)), { type: 'interrupted' })
 })
 
 t.test('only null means an empty store, so a forgotten return replays nothing', async t => {
   const resume = (found: unknown) =>
-    runConsumer({ ...orders, resume: () => found as string }, { type: 'resume', ...ABOUT }, contextWith())
+    run({ ...orders, resume: () => found as string }, { type: 'resume', ...ABOUT }, contextWith())
   t.strictSame(await resume(null), { type: 'resumed', position: null })
   for (const found of [undefined, '', 5, 'x'.repeat(200)]) t.equal((await resume(found)).type, 'failed')
 })

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { errorOf } from '@hivemind/api'
 import { type ErrorDetails, HivemindError, type Index } from '@hivemind/base'
-import type { Draft } from '@hivemind/control'
+import { type Draft, eventIn } from '@hivemind/control'
 import type { ProposeResult } from '@hivemind/kernel'
 import type { AnyCall } from './call.ts'
 import { propose } from './write-commands.ts'
@@ -38,7 +38,12 @@ async function compare ({ node }: AnyCall, draft: Draft, index: Index, endMs: nu
   }
   if (index < node.firstIndex()) return null
   const [row] = await node.readLog(index, 1)
-  // The entry has passed through JSON, which turns -0 into 0.
-  if (isDeepStrictEqual(row?.envelope?.body, JSON.parse(JSON.stringify(draft.body)))) return null
+  if (row?.envelope?.type === draft.type && isDeepStrictEqual(contentOf(row.envelope), contentOf(draft))) return null
   return errorOf('HIVE_SESSION_REUSED', `${used}, which has another type or payload`)
+}
+
+/** An entry has passed through JSON, which turns -0 into 0. */
+function contentOf (entry: Draft): unknown {
+  const { event, payload } = eventIn(entry) ?? {}
+  return JSON.parse(JSON.stringify([event, payload]))
 }

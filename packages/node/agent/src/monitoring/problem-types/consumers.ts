@@ -40,8 +40,15 @@ function stopSteps (stop: Stop): readonly Step[] {
   switch (stop.reason) {
     case 'invalid': return [
       ...eventSteps(stop),
-      step('If it is right, correct the schema (', hivemind`role update ${stop.role} SOURCE`, ').'),
-      seekStep('Otherwise skip it: ', stop, 'next')
+      ...stop.why.includes('its author was not checked')
+        ? [
+            step('Make sure that a role declares its type (', hivemind`event-type list`, ').'),
+            seekStep('Skip the event, and append it again if it is genuine: ', stop, 'next')
+          ]
+        : [
+            step('If it is right, correct the schema (', hivemind`role update ${stop.role} SOURCE`, ').'),
+            seekStep('Otherwise skip it: ', stop, 'next')
+          ]
     ]
     case 'compacted': return [
       step('The missing events cannot be delivered, so bring its data up to date in another way.'),
@@ -68,7 +75,7 @@ export const CONSUMER_TYPES = {
   'consumer-stopped': defineProblem({
     about: ['role'], reporter: 'own-node', severity: 'critical', afterMs: 0,
     meaning: 'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) cannot go on, because a payload fails its ' +
-      'schema, its next events were compacted, or its position is from a lost history.',
+      'schema, an event is older than the restriction of its type, its next events were compacted, or its position is from a lost history.',
     advice: 'Correct the schema, or move the consumer with `role seek`.',
     cause: (stop: Stop) => faultText(stop, 'has stopped'),
     remedy: stopSteps
@@ -97,6 +104,18 @@ export const CONSUMER_TYPES = {
       step('See whether its lag shrinks (', hivemind`role show ${role}`, ').'),
       step('If not, repair it or make it faster, before the log drops the events that it needs.'),
       ...retained === null ? [] : [step(`To gain time, raise retainEntries in agent.json on ${node}, and restart that agent.`)]
+    ]
+  }),
+
+  'consumer-rewound': defineProblem({
+    about: ['role'], reporter: 'own-node', severity: 'warning', afterMs: 0,
+    meaning: 'The store of a consumer has lost work, for example in a database failover, so the consumer applies ' +
+      'those events again. The warning ends after 15 minutes.',
+    advice: 'Find out why the database went back, and whether it has lost other data.',
+    cause: (fault: ConsumerFault) => faultText(fault, 'gets events again, including any that an admin has skipped'),
+    remedy: ({ role }) => [
+      step('The consumer repairs its own data by itself (', hivemind`role show ${role}`, ').'),
+      step('Find out why the database went back, and whether it has lost other data.')
     ]
   }),
 

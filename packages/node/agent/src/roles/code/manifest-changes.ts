@@ -10,7 +10,7 @@ import type { Answer, Request } from '@hivemind/kernel'
 
 const PARTS = [
   'holders', 'performs', 'requires', 'bootstrapRequires', 'degraded', 'watches', 'publishes', 'feedKiB', 'observes',
-  'proposes', 'config', 'actions', 'processes', 'kinds', 'protects', 'consumes'
+  'proposes', 'config', 'actions', 'processes', 'kinds', 'protects', 'consumes', 'events'
 ] as const
 
 /** The parts in which the code differs from the log. Its `config` includes the defaults that it fills in. */

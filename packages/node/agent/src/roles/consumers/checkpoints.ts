@@ -51,12 +51,15 @@ export const loggedCheckpoints = (
 interface CheckpointFile {
   /** The ID of the record. A node that was reset has another one. */
   readonly id: string
-  /** The position of the newest entry that the checkpoint names. A file can outlive that entry. */
+  /** The position of the newest entry that the checkpoint vouches for. A file can outlive that entry. */
   readonly anchor: string
   readonly checkpoint: Checkpoint
 }
 
-export const localCheckpoints = (path: string, events: Pick<Events, 'check' | 'positionAt'>): CheckpointStore => ({
+/** @param lastFollowUp - the index of the last event that the consumer has appended */
+export const localCheckpoints = (
+  path: string, events: Pick<Events, 'check' | 'positionAt'>, lastFollowUp: () => number = () => 0
+): CheckpointStore => ({
   async read (record) {
     const saved = await readCheckpointFile(path)
     if (saved?.id !== record.id) return record.checkpoint
@@ -67,7 +70,8 @@ export const localCheckpoints = (path: string, events: Pick<Events, 'check' | 'p
     return { applied: checkpoint.applied, scanned: null, movedIndex }
   },
   async write ({ id }, checkpoint) {
-    const anchor = await events.positionAt(toIndex(Math.max(checkpoint.scanned ?? 0, checkpoint.movedIndex)))
+    const newest = Math.max(checkpoint.scanned ?? 0, checkpoint.movedIndex, lastFollowUp())
+    const anchor = await events.positionAt(toIndex(newest))
     await mkdir(dirname(path), { recursive: true, mode: 0o700 })
     await replaceFile(path, JSON.stringify({ id, anchor, checkpoint }))
   }

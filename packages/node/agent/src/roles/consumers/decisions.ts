@@ -4,6 +4,8 @@
  */
 import { backoffMs, type Index } from '@hivemind/base'
 import type { Checkpoint, Consumer } from '@hivemind/control'
+import type { EventBatch } from '../../events/local-events.ts'
+import { readPosition } from '../../history/position.ts'
 import type { ConsumerStatus } from '../process/local-status.ts'
 
 export const BATCH = { eventsMax: 1_000, bytesMax: 1024 * 1024 } as const
@@ -24,7 +26,7 @@ export type Standing =
   | { readonly state: 'compacted' | 'lost', readonly index: Index | null, readonly error: string }
 
 export interface Situation {
-  readonly record: Pick<Consumer, 'start' | 'movedIndex' | 'target' | 'recoveries'>
+  readonly record: Pick<Consumer, 'start' | 'movedIndex' | 'target' | 'skips' | 'recoveries'>
   readonly checkpoint: Checkpoint
   readonly resumes: boolean
   /** The last applied event: what `resume` has returned, or without `resume` what the checkpoint says. */
@@ -32,7 +34,7 @@ export interface Situation {
 }
 
 const pendingTarget = ({ record, checkpoint }: Situation): Index | null =>
-  record.movedIndex > checkpoint.movedIndex ? record.target : null
+  record.movedIndex > checkpoint.movedIndex && !record.skips ? record.target : null
 
 /** What a checkpoint has scanned or skipped counts only for a store that has the same last event. */
 const trustedScan = ({ checkpoint, applied }: Situation): Index | null =>
@@ -57,6 +59,52 @@ export function startOf (situation: Situation, standing: Standing | null): Index
   if (standing.state === 'kept') return standing.index
   const { state, index: entry, error } = standing
   return { state, entry, error, skipTo: state === 'lost' ? forkOf(situation) : null }
+}
+
+/** Whether only the store says where the consumer is, and neither a checkpoint nor an admin. */
+export const reliesOnStore = (situation: Situation): boolean =>
+  pendingTarget(situation) === null && trustedScan(situation) === null
+
+/** The stored position has survived a restore, but events that were appended for that work have not. */
+export const lostFollowUps = (stored: Index, followUp: string): Obstacle => ({
+  state: 'lost', entry: null, skipTo: stored,
+  error: `the events that it has appended, up to position ${followUp}, are not all in this log`
+})
+
+/**
+ * How the store has lost work that the consumer has done; null if it has not, or if an admin has asked for a replay.
+ */
+export function rewindOf (situation: Situation): string | null {
+  const { applied, checkpoint } = situation
+  const [stored = 0, reached = 0] = [applied, checkpoint.applied].map(position => readPosition(position ?? '')?.index)
+  if (!reliesOnStore(situation) || stored >= reached) return null
+  return `its store went back from entry ${reached} to ${stored === 0 ? 'the start' : `entry ${stored}`}`
+}
+
+/**
+ * A consumer that starts with the oldest event accepts what was compacted before it existed, and nothing since. The log
+ * does not record when it was compacted, so a second start counts every compacted entry as missing.
+ *
+ * @param first - the last entry that the log no longer has
+ * @param isLatecomer - whether other nodes had this consumer before this one
+ */
+export function startAtOldest ({ checkpoint }: Situation, first: Index, isLatecomer: boolean): Index | Obstacle {
+  const isFirstStart = !isLatecomer && checkpoint.applied === null && first <= checkpoint.movedIndex
+  if (first === 0 || isFirstStart) return first
+  const missed = isLatecomer ? 'that other nodes have applied' : 'that it needs'
+  const error = `the log now begins at entry ${first + 1}, so it may lack events ${missed}`
+  return { state: 'compacted', entry: null, skipTo: null, error }
+}
+
+/** The entry that an admin has told the consumer to leave out; null for none. */
+export const skippedEntry = ({ skips, target }: Situation['record']): Index | null => skips ? target : null
+
+/** End a batch at the skipped entry, without its events. Passing that entry then depends on no later event. */
+export function withoutSkipped (batch: EventBatch, record: Situation['record']): EventBatch {
+  const index = skippedEntry(record)
+  const skipped = batch.events.find(event => event.index === index)
+  if (index === null || skipped === undefined) return batch
+  return { events: batch.events.filter(event => event.index < index), scanned: { index, position: skipped.position } }
 }
 
 /** Where this history has parted from that of a lost position. The store has all events before it, and none after. */
@@ -85,21 +133,27 @@ export interface Setback {
  * Narrow a batch down to the event that fails, by halving it. Each crash costs a restart, so after one the events go
  * singly at once.
  *
- * @param indexes - of the events in the batch
+ * @param indexes - of the events in the batch. Events about nodes may share one, and cannot be separated then.
  */
 export function setbackOf (indexes: readonly number[], failure: BatchFailure): Setback {
   const { error } = failure
   const [first = 0] = indexes
   if (failure.type === 'invalid') {
-    const narrowing = { limit: Math.max(1, failure.offset), through: first }
-    return { narrowing, obstacle: failure.offset > 0 ? null : { state: 'invalid', entry: first, error, skipTo: first } }
+    const valid = indexes.indexOf(indexes[failure.offset] ?? first)
+    const narrowing = { limit: Math.max(1, valid), through: first }
+    return { narrowing, obstacle: valid > 0 ? null : { state: 'invalid', entry: first, error, skipTo: first } }
   }
-  const limit = failure.type === 'crashed' ? 1 : Math.ceil(indexes.length / 2)
-  const entry = indexes.length === 1 ? first : null
+  const entries = new Set(indexes).size
+  const limit = failure.type === 'crashed' ? 1 : Math.ceil(entries / 2)
+  const entry = entries === 1 ? first : null
   return {
     narrowing: { limit, through: indexes.at(-1) ?? first }, obstacle: { state: 'failing', entry, error, skipTo: entry }
   }
 }
+
+/** The entry that all events of a batch come from; null if there are several. */
+export const onlyEntryOf = (events: ReadonlyArray<{ readonly index: number }>): number | null =>
+  events[0]?.index === events.at(-1)?.index ? events[0]?.index ?? null : null
 
 export const retryDelayMs = (failures: number): number => backoffMs(failures, RETRY_MS, RETRY_MS_MAX)
 

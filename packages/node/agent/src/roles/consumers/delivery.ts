@@ -13,7 +13,8 @@ import type { EventBatch, LoggedEvent } from '../../events/local-events.ts'
 import type { ConsumerStatus } from '../process/local-status.ts'
 import { type CheckpointStore, CheckpointWriter, standingOf } from './checkpoints.ts'
 import {
-  BATCH, type BatchFailure, batchLimit, type Narrowing, type Obstacle, positionToCheck, retryDelayMs, setbackOf, startOf
+  BATCH, type BatchFailure, batchLimit, lostFollowUps, type Narrowing, type Obstacle, onlyEntryOf, positionToCheck,
+  reliesOnStore, retryDelayMs, rewindOf, type Situation, setbackOf, skippedEntry, startAtOldest, startOf, withoutSkipped
 } from './decisions.ts'
 
 export type CallOutcome = ConsumerOutcome | BatchFailure
@@ -26,7 +27,7 @@ export interface ConsumingRole {
   readonly isAsleep: () => boolean
   readonly wake: () => void
   readonly resume: () => Promise<CallOutcome>
-  readonly apply: (events: readonly LoggedEvent[]) => Promise<CallOutcome>
+  readonly apply: (events: readonly LoggedEvent[], previous: string | null) => Promise<CallOutcome>
 }
 
 export interface DeliveryOptions {
@@ -34,6 +35,7 @@ export interface DeliveryOptions {
   readonly events: Pick<Events, 'check' | 'first' | 'read'>
   readonly checkpoints: CheckpointStore
   readonly record: () => Consumer | undefined
+  readonly isLatecomer: (record: Consumer) => boolean
   /** The last entry that can be read. */
   readonly end: () => Index
   readonly nowMs: () => number
@@ -41,6 +43,9 @@ export interface DeliveryOptions {
 }
 
 const NO_OBSTACLE = { entry: null, error: '', skipTo: null } as const
+const RECHECK_MS = 10_000
+/** A replay may take only a moment, but somebody should learn that the store has lost data. */
+const REWIND_SHOWN_MS = 15 * 60_000
 
 export class Delivery {
   readonly #options: DeliveryOptions
@@ -60,6 +65,8 @@ export class Delivery {
   #tracedIn: number | null = null
   #failures = 0
   #retryAtMs = 0
+  #recheckAtMs = 0
+  #rewind: { readonly text: string, readonly untilMs: number } | null = null
   #isWorking = false
   #isClosed = false
 
@@ -96,7 +103,9 @@ export class Delivery {
     const { applied: position = null, scanned: index = null } = this.#progress ?? logged ?? {}
     const lag = index === null ? null : Math.max(0, this.#options.end() - index)
     const checkpointError = this.#writer.lastingError(this.#options.nowMs())
-    const known = { name: this.#spec.name, position, index, lag, checkpointError, move: this.#move }
+    const rewind = this.#rewind !== null &&
+      this.#options.nowMs() < this.#rewind.untilMs && { rewind: this.#rewind.text }
+    const known = { name: this.#spec.name, position, index, lag, checkpointError, move: this.#move, ...rewind }
     if (this.#awaitsAdmin(record)) return { ...known, ...NO_OBSTACLE, state: 'unconfirmed' }
     if (this.#obstacle !== null) return { ...known, ...this.#obstacle }
     return { ...known, ...NO_OBSTACLE, state: this.#after !== null && this.#hasRole() ? 'running' : 'starting' }
@@ -122,6 +131,7 @@ export class Delivery {
     const hasStopped = this.#obstacle !== null && this.#obstacle.state !== 'failing'
     if (hasStopped || this.#options.nowMs() < this.#retryAtMs) return null
     if (this.#after === null) return this.#begin(record)
+    if (this.#spec.rechecks && this.#options.nowMs() >= this.#recheckAtMs) return this.#recheck()
     return this.#after < this.#options.end() ? this.#deliver(this.#after) : null
   }
 
@@ -134,24 +144,26 @@ export class Delivery {
   }
 
   async #begin (record: Consumer): Promise<void> {
-    const { role, events, end } = this.#options
+    const { role, end } = this.#options
     this.#session = role.session()
     this.#after = null
     this.#ahead = null
     if (this.#session === null) return role.wake()
     const isMoved = record.movedIndex !== this.#move.index
-    if (isMoved) this.#clearObstacle()
+    if (isMoved) {
+      this.#clearObstacle()
+      this.#rewind = null
+    }
     try {
       const checkpoint = this.#progress ?? await this.#writer.load(record)
       this.#progress = checkpoint
       const { resumes } = this.#spec
-      const outcome = resumes ? await this.#resume() : { type: 'resumed' as const, position: checkpoint.applied }
+      const outcome: CallOutcome = resumes ? await this.#resume() : { type: 'resumed', position: checkpoint.applied }
       if (outcome.type !== 'resumed') return this.#failResume(outcome)
       const situation = { record, checkpoint, resumes, applied: outcome.position }
-      const position = positionToCheck(situation)
-      const start = startOf(situation, position === null ? null : await standingOf(events, position))
-      if (typeof start === 'object') return this.#holdUp(start)
-      const scanned = start === 'oldest' ? (await events.first()).index : start
+      const scanned = await this.#startOf(situation, outcome.followUp ?? null)
+      if (typeof scanned === 'object') return this.#holdUp(scanned)
+      this.#reportRewind(rewindOf(situation))
       const movedIndex = toIndex(Math.max(record.movedIndex, checkpoint.movedIndex))
       this.#progress = { applied: outcome.position, scanned, movedIndex }
       this.#after = scanned
@@ -159,29 +171,60 @@ export class Delivery {
       const isPassed = scanned !== checkpoint.scanned || scanned >= end()
       if (isPassed || this.#obstacle?.state !== 'failing') this.#clearObstacle()
     } finally {
-      if (isMoved || this.#move.after === null) this.#move = { index: record.movedIndex, after: this.#after }
+      const after = this.#after === null ? null : skippedEntry(record) ?? this.#after
+      if (isMoved || this.#move.after === null) this.#move = { index: record.movedIndex, after }
     }
+  }
+
+  async #startOf (
+    situation: Situation & { readonly record: Consumer },
+    followUp: string | null
+  ): Promise<Index | Obstacle> {
+    const { events, isLatecomer } = this.#options
+    const position = positionToCheck(situation)
+    const start = startOf(situation, position === null ? null : await standingOf(events, position))
+    if (start === 'oldest') return startAtOldest(situation, (await events.first()).index, isLatecomer(situation.record))
+    if (typeof start === 'object' || followUp === null || !reliesOnStore(situation)) return start
+    return (await standingOf(events, followUp)).state === 'lost' ? lostFollowUps(start, followUp) : start
+  }
+
+  #reportRewind (text: string | null): void {
+    if (text === null) return
+    this.#rewind = { text, untilMs: this.#options.nowMs() + REWIND_SHOWN_MS }
+    this.#options.warn(`${text}, so the events since then are delivered again, including any that were skipped`)
+  }
+
+  /** Without events, no commit would notice that the store was replaced by an older copy. */
+  async #recheck (): Promise<void> {
+    const outcome = await this.#resume()
+    if (outcome.type !== 'resumed') this.#failResume(outcome)
+    else if (outcome.position !== this.#progress?.applied) this.#holdUp(null)
   }
 
   /** Reading the checkpoint takes time, in which the right to take over the store may have ended. */
   async #resume (): Promise<CallOutcome> {
     const record = this.#options.record()
-    return record !== undefined && this.#mayWork(record) ? await this.#options.role.resume() : { type: 'interrupted' }
+    if (record === undefined || !this.#mayWork(record)) return { type: 'interrupted' }
+    const outcome = await this.#options.role.resume()
+    this.#recheckAtMs = this.#options.nowMs() + RECHECK_MS
+    return outcome
   }
 
   async #deliver (after: Index): Promise<void> {
     const { role, end } = this.#options
-    const batch = await this.#ahead ?? await this.#read(after)
-    const { events, scanned: { index: scanned } } = batch
+    const read = await this.#ahead ?? await this.#read(after)
     this.#ahead = null
     const record = this.#options.record()
     if (record === undefined || !this.#mayWork(record) || this.#isOutdated(record)) return
+    const batch = withoutSkipped(read, record)
+    const { events, scanned: { index: scanned } } = batch
     if (scanned <= after) throw new Error(`entry ${after + 1} cannot be read at present`)
     if (events.length === 0) return this.#advance(batch)
     if (role.session() === null) return role.wake()
-    const applying = role.apply(events)
+    const applying = role.apply(events, this.#progress?.applied ?? null)
     if (scanned < end()) this.#ahead = this.#read(scanned).catch(() => null) // An error comes again in its turn.
     const outcome = await applying
+    this.#recheckAtMs = this.#options.nowMs() + RECHECK_MS
     if (outcome.type === 'applied') this.#advance(batch)
     else this.#failBatch(events, outcome)
   }
@@ -217,7 +260,7 @@ export class Delivery {
     const setback = 'error' in outcome ? setbackOf(events.map(({ index }) => index), outcome) : null
     this.#narrowing = setback?.narrowing ?? this.#narrowing
     this.#holdUp(setback?.obstacle ?? null, outcome)
-    if (setback === null || events.length === 1) this.#backOff()
+    if (setback === null || onlyEntryOf(events) !== null) this.#backOff()
   }
 
   /** The log or the checkpoint could not be read. */

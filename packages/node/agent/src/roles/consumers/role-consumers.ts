@@ -4,13 +4,22 @@
  */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Index } from '@hivemind/base'
-import { type Consumer, type ConsumerSpec, consumerAt, fenceOf, type Role } from '@hivemind/control'
-import type { ConsumerCall, FromAgent, FromRole } from '@hivemind/role/protocol'
+import { followUpSeries, type Index } from '@hivemind/base'
+import {
+  type Consumer,
+  type ConsumerSpec,
+  consumerAt,
+  fenceOf,
+  highWaterMark,
+  isLatecomer,
+  type Role
+} from '@hivemind/control'
+import type { ConsumerCall, FromAgent, FromRole, Restriction } from '@hivemind/role/protocol'
 import { failureFields } from '../process/failure-fields.ts'
 import { type ConsumerStatus, STALLED_MS } from '../process/local-status.ts'
 import { type NodeServices, roleDirectory } from '../process/node-services.ts'
 import { localCheckpoints, loggedCheckpoints } from './checkpoints.ts'
+import { onlyEntryOf } from './decisions.ts'
 import { type CallOutcome, type ConsumingRole, Delivery } from './delivery.ts'
 
 /** What the consumers use of the role's supervisor. */
@@ -127,22 +136,40 @@ export class RoleConsumers {
     const { name } = spec
     const about = () => ({ consumer: name, lineage: String(control().lineage) })
     const file = join(roleDirectory(this.#node, '.checkpoints'), `${role.id}.${name}`)
-    const delivery = new Delivery({
-      events, nowMs: this.#host.nowMs, end: () => appliedIndex.value,
-      record: () => consumerAt(control(), role, name, self.id),
-      checkpoints: role.holders === 0 ? localCheckpoints(file, events) : loggedCheckpoints(this.#node, fence),
-      warn: (message, stack) =>
-        log.warn({ role: role.id, ...failureFields({ stack }) }, `consumer ${name}: ${message}`),
-      role: {
-        ...this.#host,
-        resume: async () => await this.#call({ type: 'resume', ...about() }, null),
-        apply: async batch => await this.#call(
-          { type: 'apply', ...about(), events: batch }, batch.length === 1 ? batch[0]?.index ?? null : null
-        )
-      }
-    }, spec)
+    const lastFollowUp = (): number => highWaterMark(control(), role.id, self.id, followUpSeries(name))?.index ?? 0
+    const delivery = new Delivery(
+      {
+        events,
+        nowMs: this.#host.nowMs,
+        end: () => appliedIndex.value,
+        record: () => consumerAt(control(), role, name, self.id),
+        isLatecomer: record => isLatecomer(control(), record),
+        checkpoints:
+          role.holders === 0 ? localCheckpoints(file, events, lastFollowUp) : loggedCheckpoints(this.#node, fence),
+        warn: (message, stack) =>
+          log.warn({ role: role.id, ...failureFields({ stack }) }, `consumer ${name}: ${message}`),
+        role: {
+          ...this.#host,
+          resume: async () => await this.#call({ type: 'resume', ...about() }, null),
+          apply: async (batch, previous) =>
+            await this.#call(
+              { type: 'apply', ...about(), events: batch, previous, restrictions: this.#restrictionsOf(name) },
+              onlyEntryOf(batch)
+            )
+        }
+      },
+      spec
+    )
     this.#deliveries.set(name, delivery)
     return delivery
+  }
+
+  #restrictionsOf (name: string): Restriction[] {
+    const { events = [] } = this.#terms.role.consumes?.find(spec => spec.name === name) ?? {}
+    return events.flatMap(type => {
+      const restriction = this.#node.control().eventTypes.get(type)?.restriction
+      return restriction === undefined ? [] : [{ type, ...restriction }]
+    })
   }
 
   #hasStalled ({ progressedAtMs }: RunningCall): boolean { return this.#host.nowMs() - progressedAtMs >= STALLED_MS }

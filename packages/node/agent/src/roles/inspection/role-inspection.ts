@@ -126,7 +126,7 @@ export class RoleInspection {
 /** What is empty is left out, since members of an earlier release need the form without it. */
 export function descriptionOf ({ manifest, config }: Hello): RoleDescription {
   const { name, version, holders, performs, requires, bootstrapRequires, degraded, watches, proposes } = manifest
-  const { publishes, feedKiB, observes, processes, kinds, consumes } = manifest
+  const { publishes, feedKiB, observes, processes, kinds, consumes, events, sdk } = manifest
   const { feeds, ...watched } = watches
   const actions = manifest.actions.map(({ needs, ...action }) => needs === 'admin' ? { ...action, needs } : action)
   const protects = protectionsToLog(manifest.protects)
@@ -138,7 +138,7 @@ export function descriptionOf ({ manifest, config }: Hello): RoleDescription {
     config, ...(actions.length === 0 ? {} : { actions }),
     ...(processes.length === 0 ? {} : { processes }),
     ...(kinds.length === 0 ? {} : { kinds }), ...protects === undefined ? {} : { protects },
-    ...consumes === undefined ? {} : { consumes }
+    ...consumes === undefined ? {} : { consumes }, ...events && { events }, ...sdk && { sdk }
   }
 }
 

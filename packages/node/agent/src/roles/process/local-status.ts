@@ -28,6 +28,8 @@ export interface ConsumerStatus {
   readonly error: string
   /** Why its checkpoint has been unwritten for long; otherwise empty. */
   readonly checkpointError: string
+  /** What its store has lately been found to have lost. Absent if nothing, and before 0.1.7. */
+  readonly rewind?: string
   /** The entry after which `role seek --to next` goes on; null if there is nothing to skip. */
   readonly skipTo: number | null
   /** The last move that it has tried to follow, and the entry after which it went on; null if it could not. */

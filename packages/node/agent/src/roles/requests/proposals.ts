@@ -4,15 +4,16 @@
  * The answer to a write is held back until the role's process was sent the state that contains it.
  */
 import { randomBytes } from 'node:crypto'
-import { type ErrorDetails, HivemindError } from '@hivemind/base'
-import { checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/control'
-import type { Answer } from '@hivemind/kernel'
+import { type ErrorDetails, HivemindError, type Numbering } from '@hivemind/base'
+import { checkUnderstood, checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/control'
+import type { Answer, ProposeResult } from '@hivemind/kernel'
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
 import { actorFor } from '../../audit/actors.ts'
 import { entrySize } from '../../calls/drafts.ts'
 import { AppendQueue } from '../../events/append-queue.ts'
 import { explainError } from '../code/manifest-changes.ts'
 import type { NodeServices } from '../process/node-services.ts'
+import { isKnownRepetition } from './high-water-marks.ts'
 import type { RoleRequestHandler } from './role-requests.ts'
 
 /** Unanswered writes of one role. */
@@ -23,13 +24,14 @@ const REFRESH_MS = 5_000
 /** A node that is further behind than that is overloaded or cut off. */
 const VIEW_MS = 10_000
 
+export type WritingNode = Pick<NodeServices, 'self' | 'request' | 'control' | 'events'>
 type Proposal = FromRole & { readonly type: 'propose' }
 type RoleRequest = FromRole & { readonly type: 'request' }
 /** A request that waits until the role process has been sent the entry at `index`. */
 interface Unseen { readonly index: number, readonly end: (problem: string | null) => void }
 
 export class Proposals {
-  readonly #node: Pick<NodeServices, 'self' | 'request'>
+  readonly #node: WritingNode
   readonly #queue = new AppendQueue()
   #pending = 0
   #pendingBatches = 0
@@ -37,7 +39,7 @@ export class Proposals {
   #sentIndex = Infinity
   readonly #unseen = new Set<Unseen>()
 
-  constructor (node: Pick<NodeServices, 'self' | 'request'>) { this.#node = node }
+  constructor (node: WritingNode) { this.#node = node }
 
   async propose (role: string, proposal: Proposal, send: (message: FromAgent) => void): Promise<void> {
     const { id } = proposal
@@ -74,23 +76,40 @@ export class Proposals {
     if (this.#pendingBatches === BATCHES_MAX)
       return refuse(errorFromCode('HIVE_BUSY', `the role has ${BATCHES_MAX} unanswered batches of writes already`))
     this.#pendingBatches++
-    const drafts = data.facts.map(({ cause = data.cause, reason, ...fact }) =>
-      draftOf(this.#node.self, role, { ...request, fact, cause, reason: request.reason || reason }))
-    const answer = await this.#write(drafts)
+    const drafts = data.facts.map(({ cause = data.cause, reason, once, ...fact }) =>
+      draftOf(this.#node.self, role, { ...request, fact, cause, reason: request.reason || reason }, once)
+    )
+    const repetitions = new Set(
+      drafts.filter(draft => isNumbered(draft) && isKnownRepetition(this.#node.control(), draft))
+    )
+    const answer = await this.#write(drafts.filter(draft => !repetitions.has(draft)))
     const results = answer.type === 'proposed' ? answer.results : []
     const last = Math.max(0, ...results.map(result => result.type === 'applied' ? result.index : 0))
     const problem = await this.#untilSent(last)
     this.#pendingBatches--
     if (answer.type === 'refused') return refuse(answer.error)
     if (problem !== null) return refuse({ code: 'HIVE_ROLE_BEHIND', message: problem, changed: 'unknown' })
-    const value: BatchAnswer = results.map(result => result.type === 'applied'
-      ? { index: result.index, term: result.term, epoch: result.epoch, txid: result.txid }
-      : { code: result.error.code, message: result.error.message.slice(0, 1_000), changed: result.error.changed })
+    const written = results.values()
+    const value = drafts.map(draft => this.#answerTo(draft, repetitions.has(draft) ? undefined : written.next().value))
     send({ type: 'reply', id, value, refusal: null })
+  }
+
+  /** @param result - undefined for a repetition that was not sent */
+  #answerTo (draft: Draft, result: ProposeResult | undefined): BatchAnswer[number] {
+    if (result === undefined) return { index: this.#node.control().appliedIndex, term: 0, epoch: 0, repeated: true }
+    if (result.type === 'refused')
+      return { code: result.error.code, message: result.error.message.slice(0, 1_000), changed: result.error.changed }
+    const { index, term, epoch, txid } = result
+    // The leader also says `repeated` when only this agent has sent the request twice.
+    const isRepeated = result.repeated === true && isNumbered(draft) && this.#node.events.markOf(index) !== null
+    return { index, term, epoch, txid, ...isRepeated && { repeated: true } }
   }
 
   /** A draft that fits into no entry is refused here, because no frame could carry it to the leader. */
   async #write (drafts: readonly Draft[]): Promise<Answer> {
+    const numbered = drafts.find(isNumbered)
+    const error = numbered && checkUnderstood(this.#node.control(), numbered) // An earlier leader would ignore numbers.
+    if (error) return { type: 'refused', error }
     const sizes = drafts.map(entrySize)
     const fitting = drafts.filter((_, at) => typeof sizes[at] === 'number')
     const bytes = sizes.filter(size => typeof size === 'number').reduce((sum, size) => sum + size, 0)
@@ -153,14 +172,16 @@ export class Proposals {
   }
 }
 
+const isNumbered = ({ body }: Draft): boolean => 'once' in Object(body)
+
 function draftOf (
   self: NodeServices['self'], role: string,
-  { fence, fact, cause, author, reason = '' }: Omit<Proposal, 'type' | 'id'>
+  { fence, fact, cause, author, reason = '' }: Omit<Proposal, 'type' | 'id'>, once?: Numbering
 ): Draft {
   return {
     type: 'role-wrote', version: 1, txid: randomBytes(16).toString('hex'), cause, reason,
     actor: actorFor(author, `role:${role}@${self.name}`), trace: '', session: '', sequence: 0,
-    body: { role, member: self.id, fence, fact }
+    body: { role, member: self.id, fence, fact, ...once && { once } }
   }
 }
 

@@ -15,13 +15,13 @@ import type { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { logMessage } from '../process/role-process.ts'
 import type { DesiredState } from '../process/state-updates.ts'
 import { isOfTeam, STOPPED_ACTION } from '../process/withheld-errors.ts'
-import { Proposals } from '../requests/proposals.ts'
+import { Proposals, type WritingNode } from '../requests/proposals.ts'
 import type { RoleRequests } from '../requests/role-requests.ts'
 import { WriteWatch } from './write-watch.ts'
 
 /** What the supervisor of one role is given. Its paths and functions are already bound to that role. */
 export interface RoleSupervisorOptions
-  extends Pick<NodeServices, 'self' | 'log' | 'audit' | 'request' | 'broadcasts' | 'topics' | 'now' | 'development'>,
+  extends WritingNode, Pick<NodeServices, 'log' | 'audit' | 'broadcasts' | 'topics' | 'now' | 'development'>,
     Pick<LaunchPreparationOptions, 'locate' | 'prepare'> {
   /** The program that role processes run. */
   readonly main: string

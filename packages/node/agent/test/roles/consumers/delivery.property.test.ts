@@ -1,7 +1,8 @@
 /**
  * Goal: with `resume` each event is applied once and in order, and without it none is missed. Method: a seeded model
  * around the real delivery and state machine. Holders crash or are deposed and run on, calls and checkpoints come late,
- * fail or lose their answers, and an admin skips the events that can never be applied.
+ * fail or lose their answers, and an admin skips the events that can never be applied. A store with `recheck` is also
+ * replaced by older copies, the last time when no further event comes.
  */
 import { setImmediate as settle } from 'node:timers/promises'
 import { draw, type Index, nodeId, prng, type RandomSource } from '@hivemind/base'
@@ -26,9 +27,9 @@ class Model {
   #session = 1
   #nowMs = 0
 
-  constructor (seed: number, resumes: boolean) {
+  constructor (seed: number, resumes: boolean, rechecks?: true) {
     this.#random = { prng: prng(seed) }
-    this.log = new MemoryLog(resumes)
+    this.log = new MemoryLog(resumes, { rechecks })
     this.holder = this.#newHolder()
   }
 
@@ -36,6 +37,7 @@ class Model {
     if (this.#happens(20)) this.log.append('sold', this.#happens(5) ? 'poison' : this.#happens(5) ? 'invalid' : 'good')
     if (this.#happens(10)) this.log.append('other')
     if (this.#happens(2)) this.#session++
+    if (this.log.spec.rechecks && this.#happens(2)) this.rewind()
     if (this.#happens(2)) {
       if (this.#happens(50)) this.holder.close()
       this.holder = this.#newHolder()
@@ -47,6 +49,12 @@ class Model {
     const { skipTo, error, move } = this.holder.status()
     const isHopeless = error === 'poison' || error === 'invalid'
     if (skipTo !== null && isHopeless && move.index === this.log.record.movedIndex) this.log.move(skipTo)
+  }
+
+  rewind (): void {
+    const { store, log } = this
+    store.booked.length = Math.max(0, store.booked.length - 1 - draw(this.#random, 5))
+    store.position = log.events.find(({ index }) => index === store.booked.at(-1))?.position ?? null
   }
 
   /** Run without faults until the consumer has caught up, and a while longer. */
@@ -73,10 +81,11 @@ class Model {
     return { type: 'resumed', position: this.store.position }
   }
 
-  #book (events: readonly LoggedEvent[], fence: Index): CallOutcome {
+  #book (events: readonly LoggedEvent[], fence: Index, previous: string | null): CallOutcome {
     const offset = events.findIndex(({ payload }) => payload === 'invalid')
     if (offset >= 0) return { type: 'invalid', offset, error: 'invalid' }
     if (this.log.spec.resumes && fence !== this.store.fence) return failed('fenced')
+    if (this.log.spec.rechecks && previous !== this.store.position) return failed('went back')
     if (events.some(({ payload }) => payload === 'poison')) return failed('poison')
     this.store.booked.push(...events.map(({ index }) => index))
     this.store.position = events.at(-1)?.position ?? null
@@ -90,6 +99,7 @@ class Model {
     const { index: fence } = log.write('role-granted', { role: 'ledger', member, replaces: '', after })
     return new Delivery({
       record: () => log.record, end: () => log.applied.value, nowMs: () => this.#nowMs, warn () {},
+      isLatecomer: () => false,
       events: {
         check: position => log.check(position), first: () => log.first(),
         read: async query => {
@@ -109,19 +119,30 @@ class Model {
       role: {
         session: () => this.#session, isAsleep: () => false, wake () {},
         resume: () => this.#call(() => this.#takeOver(fence)),
-        apply: events => this.#call(() => this.#book(events, fence))
+        apply: (events, previous) => this.#call(() => this.#book(events, fence, previous))
       }
     }, log.spec)
   }
 }
 
-for (const resumes of [true, false]) {
-  t.test(`events are applied in order and ${resumes ? 'exactly' : 'at least'} once, and the log then rests`, async t => {
+const PROMISES = [
+  ['at least once', false],
+  ['exactly once', true],
+  ['once to a store that goes back', true, true]
+] as const
+
+for (const [promise, resumes, rechecks] of PROMISES) {
+  t.test(`events are applied in order and ${promise}, and the log then rests`, async t => {
     for (let seed = 1; seed <= SEEDS; seed++) {
-      const model = new Model(seed, resumes)
+      const model = new Model(seed, resumes, rechecks)
       const { log, store: { booked } } = model
       for (let step = 0; step < STEPS; step++) await model.step()
       await model.heal()
+      if (rechecks) {
+        model.rewind()
+        await model.heal()
+        await model.heal()
+      }
       const end = log.applied.value
       await model.heal()
       const wanted = log.events.filter(({ payload }) => payload === 'good').map(({ index }) => index)

@@ -20,8 +20,8 @@ export class MemoryLog {
   compactedThrough = 0
   reads = 0
 
-  constructor (resumes: boolean) {
-    this.spec = { name: 'orders', events: ['sold'], from: 'now', resumes }
+  constructor (resumes: boolean, more: Partial<ConsumerSpec> = {}) {
+    this.spec = { name: 'orders', events: ['sold'], from: 'now', resumes, ...more }
     const founder = { id: nodeId('a'), name: 'a', addresses: [], version: '0.1.6' }
     this.write('cluster-created', { cluster: clusterId('c1'), name: 'test', founder })
     this.enable()
@@ -49,7 +49,8 @@ export class MemoryLog {
   }
 
   move (target: number): void {
-    this.write('consumer-moved', { role: 'ledger', consumer: 'orders', member: '', target: index(target) })
+    const skips = this.spec.rechecks && { skips: true as const }
+    this.write('consumer-moved', { role: 'ledger', consumer: 'orders', member: '', target: index(target), ...skips })
   }
 
   async first (): Promise<Place> { return placeAt(this.compactedThrough) }

@@ -1,20 +1,16 @@
 /** The handlers for the replicated log: append events, and read, follow and search its entries. */
 
-import {
-  API_VERSION, type AppendResult, type Consistency, checkEvent, errorOf, isObject, type LogPage, type LogRow
-} from '@hivemind/api'
+import { API_VERSION, type Consistency, errorOf, isObject, type LogPage, type LogRow } from '@hivemind/api'
 import { HivemindError, type Index, index } from '@hivemind/base'
-import type { ProposeResult } from '@hivemind/kernel'
 import { markedRowOf, rowOf } from '../../../history/log-rows.ts'
 import { readPosition } from '../../../history/position.ts'
 import { READ_BYTES_MAX } from '../../../history/row-reader.ts'
 import type { Matches } from '../../../history/search-index.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
-import { problemOf } from '../../../status/problem-details.ts'
 import { metaOf } from '../../../status/status.ts'
 import { type AnyCall, accepts, type Call, type HandlersOf, list } from '../../call/call.ts'
-import { proposeEvents } from '../../call/repeated-events.ts'
-import { catchUp, draft, waitForApplied } from '../../call/write-commands.ts'
+import { appendEvents } from '../../call/event-appends.ts'
+import { catchUp } from '../../call/write-commands.ts'
 import { CHUNK } from '../../streams/log-pages.ts'
 import { LogStream, type StreamStart } from '../../streams/log-stream.ts'
 import { Streamed } from '../../streams/streamed.ts'
@@ -31,12 +27,7 @@ const IDS_MAX = 30
 
 export const handlers: HandlersOf<'log'> = {
   async 'log-append' (call) {
-    const { events } = call.body
-    // All events are checked before the first is proposed, so a refused request has changed nothing.
-    const bytes = events.reduce((sum, { type, payload }) => sum + checkEvent(type, payload), 0)
-    const results = await call.appends.run({ events: events.length, bytes }, call.deadlineMs, (deadlineMs, release) =>
-      appendEvents(deadlineMs === call.deadlineMs ? call : { ...call, deadlineMs }, release))
-    const items = results.map(result => resultOf(result, call.request.id))
+    const items = await appendEvents(call)
     return { apiVersion: API_VERSION, kind: 'AppendResultList', items, meta: metaOf(call, 'linearizable') }
   },
 
@@ -91,38 +82,6 @@ export const handlers: HandlersOf<'log'> = {
     const item = markedRowOf(stored, call.node.events)
     return { apiVersion: API_VERSION, kind: 'LogRow', item, meta: metaOf(call, consistency) }
   }
-}
-
-/**
- * @param release - called once this node has applied the events, so that a node that falls behind slows its producers
- */
-async function appendEvents (call: Call<'log-append'>, release: () => void): Promise<readonly ProposeResult[]> {
-  const { events, session = '', sequence = 0, reason } = call.body
-  let last = 0
-  try {
-    const results = await proposeEvents(
-      call,
-      events.map(({ type, payload }, at) =>
-        draft(
-          call,
-          'event-appended',
-          { event: type, payload },
-          { reason, session, sequence: session === '' ? 0 : sequence + at }
-        )
-      )
-    )
-    last = results.findLast(result => result.type === 'applied')?.index ?? 0
-    return results
-  } finally {
-    if (last <= call.node.readableIndex()) release()
-    else void waitForApplied(call, last).then(release)
-  }
-}
-
-function resultOf (result: ProposeResult, requestId: string): AppendResult {
-  if (result.type === 'refused') return { type: 'refused', problem: problemOf(result.error, requestId) }
-  const { index, term, epoch, txid } = result
-  return { type: 'appended', index, term, epoch, txid }
 }
 
 async function readRows (

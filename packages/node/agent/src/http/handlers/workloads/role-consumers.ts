@@ -11,6 +11,7 @@ import { requireRole } from './roles.ts'
 
 type Seek = Call<'role-seek'>
 interface Followed { readonly from: number | null, readonly problem: string, readonly remedy: string }
+interface Move { readonly target: Index, readonly skips?: true }
 interface Holder { readonly id: NodeId, readonly name: string }
 
 const POLL_MS = 100
@@ -20,15 +21,16 @@ const WAITING_SHARE = 0.7
 
 export const handlers: HandlersOf<'role-consumers'> = {
   async 'role-seek' (call) {
-    const { node, params: { name }, body: { consumer, node: named, reason } } = call
+    const { node, params: { name }, body: { consumer, to, node: named, reason } } = call
     const untilMs = performance.now() + call.deadlineMs * WAITING_SHARE
     await catchUp(call)
     const role = requireRole(call, name)
     const spec = requireConsumer(role, consumer)
     const chosen = named === undefined ? null : await chooseHolder(call, role, named, '--node')
-    const target = await targetOf(call, role, spec)
+    const move = to === 'next' ? await pastObstacle(call, role, spec) : { target: await targetOf(call, role, spec, to) }
+    const { target } = move
     const member = role.holders === 0 ? chosen?.id ?? '' : ''
-    const entry = draft(call, 'consumer-moved', { role: name, consumer, member, target }, { reason })
+    const entry = draft(call, 'consumer-moved', { role: name, consumer, member, ...move }, { reason })
     const written = await proposeOne(call, entry)
     await waitForApplied(call, written.index)
     const holders = [...node.control().members.values()]
@@ -52,13 +54,16 @@ function impossible ({ id }: Role, message: string): HivemindError {
 }
 
 /** The entry after which the consumer is to go on; null for the position in its store. */
-async function targetOf (call: Seek, role: Role, { name, resumes }: ConsumerSpec): Promise<Index | null> {
-  const { node, body: { to } } = call
+async function targetOf (
+  { node }: Seek,
+  role: Role,
+  { name, resumes }: ConsumerSpec,
+  to: Exclude<Seek['body']['to'], 'next'>
+): Promise<Index | null> {
   const end = node.readableIndex()
   switch (to) {
     case 'end': return end
     case 'oldest': return (await node.events.oldest()).index
-    case 'next': return await behindObstacle(call, role)
     case 'stored':
       if (resumes) return null
       throw impossible(role, `consumer ${name} has no function resume, and so no stored position`)
@@ -69,12 +74,13 @@ async function targetOf (call: Seek, role: Role, { name, resumes }: ConsumerSpec
   }
 }
 
-async function behindObstacle (call: Seek, role: Role): Promise<Index> {
+async function pastObstacle (call: Seek, role: Role, { rechecks }: ConsumerSpec): Promise<Move> {
   const { consumer, node: named } = call.body
   const holder = await chooseHolder(call, role, named, '--node')
   const { state = 'starting', skipTo = null } = await statusOn(call, holder.id) ?? {}
-  if (state === 'compacted') return (await call.node.events.oldest()).index
-  if (skipTo !== null && Number.isSafeInteger(skipTo) && skipTo >= 0) return toIndex(skipTo)
+  if (state === 'compacted') return { target: (await call.node.events.oldest()).index }
+  if (skipTo !== null && Number.isSafeInteger(skipTo) && skipTo >= 0)
+    return { target: toIndex(skipTo), ...rechecks && state !== 'lost' && { skips: true } }
   throw impossible(role, `consumer ${consumer} is ${state} on ${holder.name}, and no single entry holds it up`)
 }
 

@@ -212,7 +212,7 @@ function roleOf ({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, role: Role,
   const {
     id: name, members, update, previous, changedAt, grantedIndex: _granted, watches: _watches, publishes: _publishes,
     feedKiB: _sizes, observes = [], proposes: _proposes, protects: _protects, consumes, processes = [],
-    kinds = [], ...rest
+    kinds = [], events: _events, sdk: _sdk, ...rest
   } = role
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
   const holders = role.holders > 0
@@ -230,7 +230,9 @@ function roleOf ({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, role: Role,
     performs: [...rest.performs],
     requires: [...rest.requires],
     observes: [...observes],
-    ...consumes && { consumes: consumes.map(consumer => ({ ...consumer, events: [...consumer.events] })) },
+    ...(consumes && {
+      consumes: consumes.map(({ name, events, from, resumes }) => ({ name, events: [...events], from, resumes }))
+    }),
     actions: (role.actions ?? []).map(action => ({ ...action })),
     templates: processes.map(({ name: template, about, multiplicity, opens, managed }) =>
       ({ name: template, about, multiplicity, opens: [...opens], managed })),

@@ -1,0 +1,60 @@
+/**
+ * The leader's check of an event against the declaration of its type: first the author, then the payload.
+ *
+ * Pure. Only the node that serves a call knows the caller, so it states the permission in the draft, and the leader
+ * believes voters. The decision is the leader's, because that node may not have the latest declaration yet.
+ */
+import type { ErrorDetails, EventAuthor, NodeId } from '@hivemind/base'
+import type { Draft, EntryBodies } from '../entries/envelope.ts'
+import { errorOf } from '../errors.ts'
+import { mismatchIn, shown } from '../registry/schema.ts'
+import { roleAt } from '../roles/roles.ts'
+import type { Control, EventType } from '../state.ts'
+import { eventIn } from './events.ts'
+
+type Content = Pick<Draft, 'type' | 'body'>
+
+/** @param entry - it is well-formed. @returns null if the entry is no event, or may be appended */
+export function checkDeclaredEvent (control: Control, writer: NodeId, entry: Content): ErrorDetails | null {
+  const event = eventIn(entry)
+  const declared = event === null ? undefined : control.eventTypes.get(event.event)
+  if (event === null || declared === undefined) return null
+  return checkAuthor(control, declared, writer, entry) ?? checkPayload(declared, event.payload)
+}
+
+function checkPayload ({ id, schema }: EventType, payload: unknown): ErrorDetails | null {
+  const wrong = mismatchIn(schema, payload, 'payload')
+  if (wrong === null) return null
+  return errorOf('HIVE_EVENT_INVALID', `${wrong.field} of ${id} is ${shown(wrong.found)}, expected ${wrong.expected}`)
+}
+
+function checkAuthor (
+  control: Control, declared: EventType, writer: NodeId, { type, body }: Content
+): ErrorDetails | null {
+  const needs = declared.restriction?.needs
+  if (needs === undefined) return null
+  const found = type === 'role-wrote'
+    ? unfitRole(control, declared, body as EntryBodies['role-wrote'])
+    : unfitCaller(control, needs, writer, body as EntryBodies['event-appended'])
+  if (found === null) return null
+  const rule = needs === 'role' ? 'may be appended only by a role' : `needs the permission ${needs}`
+  return errorOf('HIVE_EVENT_FORBIDDEN', `${declared.id} ${rule}, and ${found}`)
+}
+
+function unfitRole ({ roles }: Control, declared: EventType, wrote: EntryBodies['role-wrote']): string | null {
+  if (wrote.role === declared.role) return null
+  if (declared.restriction?.needs !== 'role') return `role ${wrote.role} is not its owner, ${declared.role}`
+  const role = roles.get(wrote.role)
+  const isListed = role !== undefined && roleAt(role, wrote.member).proposes.events.includes(declared.id)
+  return isListed ? null : `role ${wrote.role} does not list it by name in proposes.events`
+}
+
+function unfitCaller (
+  { voters, members }: Control, needs: EventAuthor, writer: NodeId, { permission }: EntryBodies['event-appended']
+): string | null {
+  const node = members.get(writer)?.name ?? writer
+  if (needs === 'role') return 'this event comes from a client'
+  if (!voters.includes(writer)) return `${node} does not vote, so its callers need a token`
+  if (permission === undefined) return `${node} did not know that yet; try again`
+  return permission === 'admin' || permission === needs ? null : `the caller has the permission ${shown(permission)}`
+}

@@ -1,0 +1,92 @@
+/**
+ * Declared types of events. A role declares them with the entry that enables it or starts its update.
+ *
+ * Pure. Consumers may read an event long after it was appended, so a schema only ever gets wider: a new version must
+ * accept what the earlier ones did, and a rollback leaves the wider schema in force. A declaration outlasts its role,
+ * or anybody could append restricted events while the role is disabled.
+ */
+import { type ErrorDetails, fingerprint, fingerprintText, type Index, isAsStrict, LIMITS } from '@hivemind/base'
+import type { Change } from '../effect.ts'
+import type { EntryBodies, RoleSpec } from '../entries/envelope.ts'
+import type { EventTypeSpec } from '../entries/events.ts'
+import { errorOf } from '../errors.ts'
+import { schemaProblem } from '../registry/schema.ts'
+import { keepFields, narrowingOf } from '../registry/schema-versions.ts'
+import { definition } from '../registry/shape.ts'
+import type { Control, EventType, Schema } from '../state.ts'
+import { drop, put } from '../state-hash.ts'
+
+export type EventTypeTable = Pick<Control, 'eventTypes'>
+type Declaring = Pick<RoleSpec, 'events'>
+type Removed = EntryBodies['event-type-removed']
+
+const VERSIONS_MAX = 16
+
+export const declaredBy = (spec: Declaring | undefined): readonly EventTypeSpec[] => spec?.events?.declares ?? []
+
+const versionOf = ({ schema }: EventTypeSpec): string => fingerprintText(fingerprint(schema))
+
+export function checkRoleEvents (control: EventTypeTable, role: string, spec: Declaring): ErrorDetails | null {
+  const declared = declaredBy(spec)
+  const types = new Set(declared.map(({ type }) => type))
+  if (types.size < declared.length) return errorOf('HIVE_FACT_MALFORMED', `role ${role} declares an event type twice`)
+  const count = new Set([...control.eventTypes.keys(), ...types]).size
+  if (count > LIMITS.eventTypesMax)
+    return errorOf('HIVE_EVENT_TYPE_LIMIT', `the cluster would have ${count} event types, at most ${LIMITS.eventTypesMax}`)
+  return declared.map(one => checkDeclaration(control, role, one)).find(error => error !== null) ?? null
+}
+
+function checkDeclaration ({ eventTypes }: EventTypeTable, role: string, spec: EventTypeSpec): ErrorDetails | null {
+  const { type } = spec
+  const problem = schemaProblem(spec.schema)
+  if (problem !== null) return errorOf('HIVE_FACT_MALFORMED', `event type ${type} of role ${role}: ${problem}`)
+  const before = eventTypes.get(type)
+  if (before === undefined) return null
+  if (before.role !== role)
+    return errorOf('HIVE_EVENT_TYPE_TAKEN', `role ${role} declares ${type}, which role ${before.role} has declared`)
+  const schema = schemaAfter(before, spec)
+  const flaw = narrowingOf(before.schema, schema, 'payload') ?? schemaProblem(schema) ??
+    (definition.holds(schema) ? null : 'it is too large together with the fields that it has dropped')
+  if (flaw === null) return null
+  return errorOf('HIVE_EVENT_TYPE_NARROWED', `the new schema of ${type} does not accept all earlier events: ${flaw}`)
+}
+
+const schemaAfter = (before: EventType | undefined, spec: EventTypeSpec): Schema =>
+  before?.versions.includes(versionOf(spec))
+    ? before.schema
+    : keepFields(before?.schema, spec.schema as unknown as Schema)
+
+/** Store the declarations of a role. An entry that enables several roles may have some that conflict by then. */
+export function declareRoleEvents (control: Control, role: string, declaring: Declaring, index: Index): void {
+  if (checkRoleEvents(control, role, declaring) !== null) return
+  for (const spec of declaredBy(declaring)) {
+    const before = control.eventTypes.get(spec.type)
+    const version = versionOf(spec)
+    put(control, 'eventTypes', spec.type, {
+      id: spec.type, role, schema: schemaAfter(before, spec), declaredIndex: before?.declaredIndex ?? index,
+      versions: [...before?.versions.filter(one => one !== version) ?? [], version].slice(-VERSIONS_MAX),
+      ...restrictionAfter(before?.restriction, spec, index)
+    })
+  }
+}
+
+function restrictionAfter (
+  before: EventType['restriction'], { needs }: EventTypeSpec, index: Index
+): Pick<EventType, 'restriction'> {
+  if (needs === undefined) return {}
+  const wasChecked = before !== undefined && isAsStrict(before.needs, needs)
+  return { restriction: { needs, sinceIndex: wasChecked ? before.sinceIndex : index } }
+}
+
+export function checkEventTypeRemoved ({ eventTypes, roles }: Control, { type }: Removed): ErrorDetails | null {
+  const declared = eventTypes.get(type)
+  if (declared === undefined) return errorOf('HIVE_EVENT_TYPE_UNKNOWN', `no role has declared the event type ${type}`)
+  const role = roles.get(declared.role)
+  const isInUse = [...declaredBy(role), ...declaredBy(role?.update?.to)].some(one => one.type === type)
+  return isInUse ? errorOf('HIVE_EVENT_TYPE_IN_USE', `the enabled role ${declared.role} declares ${type}`) : null
+}
+
+export function applyEventTypeRemoved (control: Control, { type }: Removed): readonly Change[] {
+  drop(control, 'eventTypes', type)
+  return []
+}

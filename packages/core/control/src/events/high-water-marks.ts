@@ -1,0 +1,61 @@
+/**
+ * High-water marks, with which roles append events exactly once. A session would expire long before a consumer replays
+ * its events, so the state keeps the number of the last event in each series.
+ *
+ * Pure. A number is compared when its entry is applied, since its predecessor may still be on its way when the leader
+ * appends it. Marks outlive their role, as the positions of its consumers do.
+ */
+import {
+  type ErrorDetails, gapText, type NodeId, type Numbering, ordinalOf, seriesOf, turnOf
+} from '@hivemind/base'
+import type { EntryBodies, RoleSpec } from '../entries/envelope.ts'
+import type { HighWaterMark } from '../entries/events.ts'
+import { errorOf } from '../errors.ts'
+import type { Control } from '../state.ts'
+import { put } from '../state-hash.ts'
+
+type Wrote = EntryBodies['role-wrote']
+type Tables = Pick<Control, 'marks' | 'roles'>
+
+function ownerOf ({ roles }: Tables, role: string, holder: NodeId): NodeId | '' {
+  return roles.get(role)?.holders === 0 ? holder : ''
+}
+
+const keyOf = (control: Tables, role: string, holder: NodeId, series: string): string =>
+  `${role}/${ownerOf(control, role, holder)}/${series}`
+
+/** The mark that a holder of the role continues from. */
+export const highWaterMark = (
+  control: Tables, role: string, holder: NodeId, series: string
+): HighWaterMark | undefined => control.marks.get(keyOf(control, role, holder, series))
+
+/** Only what a manifest names can have a mark, which limits their number. */
+export function checkNumbering (
+  { appliedIndex }: Control, { role, fact }: Wrote, once: Numbering, { proposes, consumes = [] }: RoleSpec
+): ErrorDetails | null {
+  if (fact.type !== 'event-appended') return errorOf('HIVE_FACT_MALFORMED', `${fact.type} cannot have a number`)
+  if ('sequence' in once) {
+    if (proposes.events.includes(fact.body.event)) return null
+    return errorOf('HIVE_ROLE_UNDECLARED', `role ${role} numbers the event ${fact.body.event}, and does not list it by name`)
+  }
+  if (!consumes.some(({ name }) => name === once.consumer))
+    return errorOf('HIVE_CONSUMER_UNKNOWN', `role ${role} has no consumer "${once.consumer}"`)
+  // A source in the future would suppress the follow-ups of all events until then.
+  const [source] = once.ordinal
+  if (source <= appliedIndex) return null
+  return errorOf('HIVE_CONSUMER_POSITION', `entry ${source} is beyond the end of the log, which is ${appliedIndex}`)
+}
+
+/** Move the mark to a numbered event. @returns why the event has no effect; null if it has, or has no number */
+export function advanceMark (control: Control, { role, member, fact, once }: Wrote): ErrorDetails | 'repeated' | null {
+  if (once === undefined || fact.type !== 'event-appended') return null
+  const id = keyOf(control, role, member, seriesOf(fact.body.event, once))
+  const mark = control.marks.get(id)?.ordinal
+  const turn = turnOf(once, mark)
+  if (turn === 'repeated') return turn
+  if (turn === 'gap') return errorOf('HIVE_EVENT_GAP', gapText(fact.body.event, once, mark))
+  put(control, 'marks', id, {
+    id, member: ownerOf(control, role, member), ordinal: [...ordinalOf(once)], index: control.appliedIndex
+  })
+  return null
+}
