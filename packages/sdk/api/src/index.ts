@@ -53,6 +53,7 @@ export type { NodeUsage, ServiceInstance, TargetGroup, UsageSample } from './rou
 export type { ClusterProblem, EndedProblem, ProblemSummary } from './routes/monitoring/problems.ts'
 export type { Status } from './routes/monitoring/status.ts'
 export type { Cause, Explanation, Story } from './routes/monitoring/why.ts'
+export type { DeclaredEventType } from './routes/registry/event-types.ts'
 export type { KeyClaim } from './routes/registry/keys.ts'
 export type { Kind } from './routes/registry/kinds.ts'
 export type { Observation, Resource, ResourceOutcome } from './routes/registry/resources.ts'

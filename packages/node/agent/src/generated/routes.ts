@@ -24,6 +24,7 @@ export interface RoutesByNoun {
   'problems': 'problem-list' | 'problem-mute' | 'problem-unmute' | 'problem-history'
   'status': 'status'
   'why': 'why'
+  'event-types': 'event-type-list' | 'event-type-show' | 'event-type-remove'
   'keys': 'key-list' | 'key-show' | 'key-claim' | 'key-release'
   'kinds': 'kind-list' | 'kind-show' | 'kind-define' | 'kind-remove'
   'resources': 'resource-list' | 'resource-show' | 'resource-create' | 'resource-change' | 'resource-remove' | 'resource-batch'

@@ -86,6 +86,7 @@ async function actionOf (entry: Entry, object: string, history: History): Promis
     case 'role-update-decided':
       return `${entry.body.go ? 'resumed' : 'aborted'} the update of the role ${entry.body.role}`
     case 'consumer-moved': return `moved the consumer ${entry.body.consumer} of the role ${entry.body.role}`
+    case 'event-type-removed': return `removed the declaration of the event type ${entry.body.type}`
     case 'secret-set': return `${entry.body.from === 0 ? 'created' : 'changed'} the secret ${entry.body.name}`
     case 'secret-removed': return `removed the secret ${entry.body.name}`
     case 'cron-added': return `added the cron job ${entry.body.id}`

@@ -13,7 +13,7 @@ export const SECTIONS: readonly Section[] = [
   {
     title: 'See what is going on',
     main: ['status', 'problems', 'why', 'log', 'ui'],
-    more: ['doctor', 'notice', 'debug']
+    more: ['doctor', 'notice', 'event-type', 'debug']
   },
   { title: 'Run applications', main: ['apply', 'plan', 'app', 'volume', 'backup'], more: ['image', 'shadow'] },
   { title: 'Send traffic to them', main: ['route'], more: ['certificate', 'service', 'dns', 'address'] },
@@ -48,6 +48,7 @@ export const NOUNS: Readonly<Record<string, string>> = {
   'debug': 'Inspect an agent, and collect data for a bug report.',
   'dns': 'Manage the DNS records of the cluster and query its name server.',
   'epoch': 'Show and increase the epoch, which can shut out absent nodes.',
+  'event-type': 'Show and remove the types of events that roles have declared.',
   'fleet': 'List, create and delete single machines of pools.',
   'image': 'Manage the images of containers and virtual machines.',
   'join-request': 'Approve or deny nodes that asked to join without a token.',

@@ -129,6 +129,9 @@ export const PATHS = {
   'role-move': post('/v1/roles/{name}/move'),
   'https-list': get('/v1/https/voters'),
   'role-seek': post('/v1/roles/{name}/seek'),
+  'event-type-list': get('/v1/event-types'),
+  'event-type-show': get('/v1/event-types/{type}'),
+  'event-type-remove': remove('/v1/event-types/{type}'),
 } as const satisfies Record<string, RoutePath>
 
 export type RouteName = keyof typeof PATHS

@@ -125,6 +125,9 @@ export const PERMISSIONS = {
   'role-restart': 'admin',
   'role-move': 'admin',
   'role-seek': 'admin',
+  'event-type-list': 'viewer',
+  'event-type-show': 'viewer',
+  'event-type-remove': 'admin',
 } as const
 
 export const DEPLOYER_ROUTES: ReadonlySet<RouteName> = new Set([

@@ -20,6 +20,7 @@ import { routes as metrics } from './monitoring/metrics.ts'
 import { routes as problems } from './monitoring/problems.ts'
 import { routes as status } from './monitoring/status.ts'
 import { routes as why } from './monitoring/why.ts'
+import { routes as eventTypes } from './registry/event-types.ts'
 import { routes as keys } from './registry/keys.ts'
 import { routes as kinds } from './registry/kinds.ts'
 import { routes as resources } from './registry/resources.ts'
@@ -58,6 +59,7 @@ type AllRoutes =
   & typeof problems
   & typeof status
   & typeof why
+  & typeof eventTypes
   & typeof keys
   & typeof kinds
   & typeof resources
@@ -112,4 +114,5 @@ export const ROUTES: AllRoutes = {
   ...convergence,
   ...roleHolders,
   ...roleConsumers,
+  ...eventTypes,
 }

@@ -21,6 +21,7 @@ import { handlers as metrics } from './monitoring/metrics.ts'
 import { handlers as problems } from './monitoring/problems.ts'
 import { handlers as status } from './monitoring/status.ts'
 import { handlers as why } from './monitoring/why.ts'
+import { handlers as eventTypes } from './registry/event-types.ts'
 import { handlers as keys } from './registry/keys.ts'
 import { handlers as kinds } from './registry/kinds.ts'
 import { handlers as resources } from './registry/resources.ts'
@@ -60,6 +61,7 @@ export const HANDLERS: Handlers = {
   ...problems,
   ...status,
   ...why,
+  ...eventTypes,
   ...keys,
   ...kinds,
   ...resources,
