@@ -1,0 +1,39 @@
+/** Charges each usage event exactly once in PostgreSQL, and appends exactly one invoice for it. */
+import { INVOICED, USAGE } from '@hivemind/example-accounting'
+import { defineRole, inPostgres } from '@hivemind/role'
+import pg from 'pg'
+import { z } from 'zod'
+
+/** A replay must compute the same amount. To change the price, choose it by `event.at`. */
+const CENTS_PER_CONNECTION = 2
+
+const setup = `CREATE TABLE IF NOT EXISTS charges (
+  id bigserial PRIMARY KEY, usage bigint NOT NULL, node text NOT NULL, cents bigint NOT NULL)`
+
+export const role = defineRole({
+  name: 'billing',
+  version: '1.0.0',
+  holders: 'one',
+  config: z.object({
+    host: z.string(),
+    port: z.int().default(5432),
+    user: z.string().default('billing'),
+    database: z.string().default('billing')
+  }),
+  secrets: ['billing-password'],
+  events: [USAGE, INVOICED],
+
+  consumes: {
+    usage: inPostgres(
+      async ({ config, secret }) => new pg.Client({ ...config, password: await secret('billing-password') }),
+      [USAGE],
+      async (event, sql, context) => {
+        const { node, connections } = event.payload
+        const cents = connections * CENTS_PER_CONNECTION
+        await sql.query('INSERT INTO charges (usage, node, cents) VALUES ($1, $2, $3)', [event.index, node, cents])
+        context.append(INVOICED, { usage: event.index, node, cents }, { after: event })
+      },
+      { setup }
+    )
+  }
+})
