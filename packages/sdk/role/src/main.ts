@@ -9,6 +9,7 @@ import { Socket, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
 import { ADDRESS_ATTEMPT_MS, type ErrorDetails } from '@hivemind/base'
 import { receivedTopics } from './definition/asks.ts'
 import type { Role } from './definition/definition.ts'
+import { varyingDefaultIn } from './definition/varying-defaults.ts'
 import { refusalError } from './errors.ts'
 import { logEntry } from './failures/log-entry.ts'
 import { traced, traceErrors } from './failures/tracing.ts'
@@ -113,6 +114,7 @@ class RoleMain {
     const { config, unusable } = chosen
     const needs = begin.proposed === undefined ? undefined : needsOf(role, config)
     if (needs !== undefined && 'code' in needs) return this.#unfit(needs)
+    const flaw = begin.proposed === undefined ? undefined : await varyingDefaultIn(role)
     if (begin.saved !== undefined) role.sleep?.restore?.(begin.saved)
     this.#runner = this.#makeRunner(role, config)
     this.#asks = new AskServer(this.#runner)
@@ -126,7 +128,7 @@ class RoleMain {
     const needed = {
       endsChildren: role.endsChildren ?? hasLease,
       releaseMs, limits, receives, needs, undeclared: undeclaredIn(role), missingPackages: this.#missingPackages(),
-      stallMs: role.stallMs, sleep: role.sleep && { ignores: role.sleep.ignores ?? {} }
+      flaw, stallMs: role.stallMs, sleep: role.sleep && { ignores: role.sleep.ignores ?? {} }
     }
     this.#send({ type: 'hello', protocol: PROTOCOL, manifest, config, rssBytes, ...needed, ...reason })
     if (unusable !== null) void waitUntilUsable(role, begin, config).then(() => this.#send({ type: 'usable' }))

@@ -5,8 +5,11 @@ import { fileURLToPath } from 'node:url'
 const SDK_DIRECTORY = fileURLToPath(new URL('.', import.meta.url))
 /** The copies of them that a role has installed. */
 const SDK_COPY = /\/node_modules\/@hivemind\/(?:role|base)\//
-/** A frame of a stack, or the first line of a syntax error: `at run (file:///opt/role/index.ts:12:5)`. */
-const FRAME = /(?:^|[\s(])(file:\/\/\S+?|\/[^\s():]+):(\d+)(?::\d+)?\)?$/
+/**
+ * A frame of a stack, or the first line of a syntax error: `at run (file:///opt/role/index.ts:12:5)`. With source maps
+ * and in CommonJS, it has a plain path, which may contain spaces and parentheses.
+ */
+const FRAME = /^(?:\s+at (?:async |.*? \()?)?(file:\/\/\S+?|\/[^:]+):(\d+)(?::\d+)?\)?$/
 
 export const isSdkFile = (path: string): boolean => path.startsWith(SDK_DIRECTORY) || SDK_COPY.test(path)
 

@@ -7,6 +7,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type ErrorDetails, EXIT, HivemindError } from '@hivemind/base'
+import { varyingDefaultIn } from './definition/varying-defaults.ts'
 import { errorOf } from './errors.ts'
 import { type Finding, failedCheck } from './failures/finding.ts'
 import { runOwnTests } from './failures/own-tests.ts'
@@ -49,6 +50,9 @@ async function testRole (path: string): Promise<object | ErrorDetails> {
     const { name, version, holders, degraded } = role.manifest
     const unhandled = collectUnhandled()
     const findings = [...await conform(role), ...unhandled, ...runOwnTests(path)]
+    const flaw = await varyingDefaultIn(role)
+    if (flaw !== undefined)
+      findings.push({ check: 'its defaults are constant', sample: 0, ok: false, reason: flaw, details: flaw })
     return { name, version, holders, degraded, findings, undeclared: undeclaredIn(role) }
   } catch (error) {
     process.removeAllListeners('uncaughtException') // This one is not the role's.

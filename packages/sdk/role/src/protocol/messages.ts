@@ -193,6 +193,8 @@ export const fromRole = z.discriminatedUnion('type', [
     sleep: z.object({ ignores: z.record(topic, z.array(id).readonly()) }).optional(),
     /** Asks and actions that do not say who may use them. */
     undeclared: z.array(text).optional(),
+    /** Why this code is refused as a new version, although it may go on running; only with proposed settings. */
+    flaw: text.optional(),
     /** Memory and priority that its process needs. */
     limits: processLimits.optional(),
     /** What any node needs for it; only with proposed settings. */

@@ -4,7 +4,7 @@ import t from 'tap'
 import { errorReport } from '../../src/failures/error-report.ts'
 import { logEntry } from '../../src/failures/log-entry.ts'
 import { readFromRole } from '../../src/protocol/messages.ts'
-import { messageOf } from '../../src/source-location.ts'
+import { messageOf, sourceLocation } from '../../src/source-location.ts'
 
 function thrownAt (error: Error, ...frames: readonly string[]): Error {
   error.stack = [`${error.name}: ${error.message}`, ...frames.map(frame => `    at ${frame}`)].join('\n')
@@ -25,6 +25,14 @@ t.test('a report has the causes, and no frames of Node or the SDK', async t => {
     'caused by: Error: connect ECONNREFUSED'
   ])
   t.equal(messageOf(all), 'connect ECONNREFUSED')
+})
+
+t.test('a frame from a source map may have spaces and parentheses in its path', async t => {
+  const place = '/opt/my role (2)/index.ts:12'
+  for (const frame of [`async run (${place}:5)`, `${place}:5`, `async ${place}:5`, `GET /a b (${place}:5)`]) {
+    const error = thrownAt(new Error('GET /x failed at db:5432'), frame)
+    t.strictSame([errorReport(error), sourceLocation(error)], [error.stack, place])
+  }
 })
 
 t.test('a deep stack of a library leaves room for the line of the role', async t => {

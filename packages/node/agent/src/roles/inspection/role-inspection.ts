@@ -1,6 +1,6 @@
 /** Runs the code of a role without granting the role: to read its manifest, to check its settings, or as a standby. */
 import { join } from 'node:path'
-import { canonical, HivemindError } from '@hivemind/base'
+import { canonical, type ErrorDetails, HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
 import {
@@ -62,7 +62,17 @@ export class RoleInspection {
   async describe (
     source: Role['source'], config: Readonly<Record<string, unknown>>, user?: string, runsHere = true
   ): Promise<RoleDescription> {
-    return descriptionOf(await this.#load(source, config, user, runsHere))
+    const hello = await this.#load(source, config, user, runsHere)
+    if (hello.flaw !== undefined && this.#isNewVersion(source, hello.manifest))
+      throw new HivemindError(roleErrorOf('HIVE_ROLE_MANIFEST', hello.flaw))
+    return descriptionOf(hello)
+  }
+
+  /** New settings and a rollback bring no new version. Under `role dev`, each save does. */
+  #isNewVersion ({ at }: Role['source'], { name, version }: Hello['manifest']): boolean {
+    const role = this.#options.control().roles.get(name)
+    const isKnown = [role, role?.previous].some(one => one?.source.at === at && one.version === version)
+    return !isKnown || Boolean(this.#options.development)
   }
 
   async #load (
@@ -86,7 +96,7 @@ export class RoleInspection {
     })
     if (typeof hello === 'string')
       throw new HivemindError(roleErrorOf('HIVE_ROLE_ENDED', `${path}: ${hello.slice(0, 2_000)}`))
-    if (hello.type === 'unfit') throw new HivemindError(detailsOf(hello.refusal))
+    if (hello.type === 'unfit') throw new HivemindError(explainMissingImport(source, detailsOf(hello.refusal)))
     if (hello.type !== 'hello')
       throw new HivemindError(roleErrorOf('HIVE_ROLE_PROTOCOL', `${path} sent ${hello.type} before its manifest`))
     const mismatch = protocolProblem(hello.protocol)
@@ -121,6 +131,15 @@ export class RoleInspection {
     const directory = join(dataDirectory, 'roles', role.user === undefined ? '.described' : `.described-${role.user}`)
     return { ...await sources.prepare(role, directory), directory }
   }
+}
+
+/** `role test` runs the code where it lies, so it also finds what is outside the role's folder. */
+function explainMissingImport ({ type }: Role['source'], error: ErrorDetails): ErrorDetails {
+  const isMissing = error.code === 'HIVE_ROLE_LOAD' && /Cannot find (?:package|module) /.test(error.message)
+  if (type !== 'archive' || !isMissing) return error
+  const hint = "Only the role's own folder is packed, with the dependencies in its package.json. List the package " +
+    'there and run npm install in that folder. Copy or bundle shared files into the folder.'
+  return { ...error, hint }
 }
 
 /** What is empty is left out, since members of an earlier release need the form without it. */
