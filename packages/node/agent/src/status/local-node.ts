@@ -68,6 +68,8 @@ export type Applied = Readonly<
     | 'epochs'
     | 'kinds'
     | 'eventTypes'
+    | 'consumers'
+    | 'marks'
     | 'resources'
     | 'definitionBytes'
     | 'children'

@@ -12,6 +12,8 @@ export interface NextVersion {
   readonly name: string
   readonly version: string
   readonly config?: Settings | undefined
+  /** What the agent has found about its events. */
+  readonly warnings?: readonly string[] | undefined
   readonly actions?: readonly string[] | undefined
   readonly consumers?: ReadonlyArray<{ readonly name: string, readonly events: readonly string[] }> | undefined
 }

@@ -11,10 +11,7 @@ export const role = defineRole({
   name: 'till',
   version: '1.0.0',
   holders: 'one',
-  config: z.object({}),
   proposes: { resources: ['till'] },
-  select: () => null,
-  reconcile () {},
 
   consumes: {
     orders: {

@@ -58,10 +58,21 @@ export class Display {
   loaded (loaded: Loaded, sinceMs: number): void {
     for (const key of loaded.unknown)
       this.#context.progress.print(`warning: ${loaded.name} has no setting ${printable(key)}, so its value is not used`)
+    for (const warning of loaded.warnings)
+      this.#context.progress.print(`warning: this ${printable(this.#forThisCluster(warning))}`)
     this.#loaded = loaded
     this.#awaited = { loaded, sinceMs }
     this.#reports.clear()
     this.#showIfReconciled()
+  }
+
+  /** The role was disabled, so its revisions count from 1 again. */
+  withdrawn (reason: string): void {
+    this.#context.progress.print(`warning: ${printable(reason)}. A real cluster would refuse this as an update; here ` +
+      'the role is enabled anew, and its consumers of that type skip all earlier events.')
+    this.#loaded = null
+    this.#awaited = null
+    this.#reconciled.clear()
   }
 
   /** The commands in a text must not reach the user's real cluster. */

@@ -34,7 +34,8 @@ export async function developRole (context: Context, options: RoleDevOptions): P
     context.closing.push(() => saves.close())
     display.started(dataDir, inspectorPort)
     const stop = AbortSignal.any([context.io.stop, ended])
-    await reloadAtSaves({ context, display, saves, reloader: new Reloader(client, options.path, options.config) }, stop)
+    const reloader = new Reloader(client, options.path, options.config, reason => display.withdrawn(reason))
+    await reloadAtSaves({ context, display, saves, reloader }, stop)
     if (!context.io.stop.aborted) ended.throwIfAborted()
     return EXIT.ok
   })

@@ -128,7 +128,7 @@ async function send (change: Change, session: Session): Promise<Outcome> {
     const losses = enabled === undefined
       ? []
       : await forecastRole(session.context, enabled, { config, isEligible: node => isChosen(body, node) })
-    return { spec: normalised({ ...spec, settings: config }, name), losses }
+    return { spec: normalised({ ...spec, settings: config }, name), losses: [...losses, ...role.warnings ?? []] }
   }
   const now = (await client.call('role-list', {})).items.find(one => one.name === name)
   if (now?.revision !== present?.version)

@@ -14,6 +14,9 @@ const consumerMoved = written.extend({
     from: entry.nullable().meta({
       description: 'The entry at which it went on, which is later if its store is ahead; null if it has not gone on.'
     }),
+    followedUpThrough: entry.optional().meta({
+      description: 'After a move backwards: events up to this entry get no follow-ups again. Since 0.1.7.'
+    }),
     problem: z.string().meta({ description: 'Why it has not gone on; otherwise empty.' }),
     remedy: z.string().meta({ description: 'What to do about that; empty if nothing needs to be done.' })
   }))

@@ -1,5 +1,5 @@
 /** The routes for roles: list, enable, update and disable them. */
-import { NAMES } from '@hivemind/base'
+import { EVENT_AUTHORS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { list, one, written } from '../../schemas/envelope.ts'
 import {
@@ -128,6 +128,10 @@ const role = z.object({
     name: z.string(), events: strings, from: z.enum(['now', 'oldest']),
     resumes: z.boolean().meta({ description: 'Whether the role keeps the position in a store of its own.' })
   })).optional().meta({ description: 'Its consumers of events; absent for none.' }),
+  eventTypes: z.array(z.object({ type: z.string(), needs: z.enum(EVENT_AUTHORS).nullable() })).optional()
+    .meta({ description: 'The types of events that it declares. Since 0.1.7.' }),
+  warnings: strings.optional()
+    .meta({ description: 'Likely mistakes in its definition; each completes "this role ...". Since 0.1.7.' }),
   templates: z.array(z.object({
     name: z.string(), about: z.string(), multiplicity: count, opens: strings, managed: z.boolean()
   })).meta({ description: 'Templates for processes.' }),
@@ -172,6 +176,8 @@ const roleWritten = written
     actions: strings.optional().meta({ description: 'The actions of the new version. Since 0.1.5.' }),
     consumers: z.array(z.object({ name: z.string(), events: strings })).optional()
       .meta({ description: 'The consumers of the new version. Since 0.1.6.' }),
+    warnings: strings.optional()
+      .meta({ description: 'What the change means for events; each completes "this ...". Since 0.1.7.' }),
     companion: z.string().optional().meta({ description: 'A role that it needs, and that was enabled with it.' }),
     adopts: strings.optional()
       .meta({ description: 'Kinds whose schema was defined by an operator, and is now its own.' })

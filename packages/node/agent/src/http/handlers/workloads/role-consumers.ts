@@ -1,7 +1,9 @@
 /** The handler that moves a consumer. The move is an entry of the log, so a holder that is away follows it later. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
-import { type ConsumerSpec, declaredConsumers, errorOf, fenceOf, isUnreachable, type Role } from '@hivemind/control'
+import { followUpSeries, HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
+import {
+  type ConsumerSpec, declaredConsumers, errorOf, fenceOf, highWaterMark, isUnreachable, type Role
+} from '@hivemind/control'
 import { obstacleFinding } from '../../../roles/consumer-findings.ts'
 import type { ConsumerStatus, LocalRoleStatus } from '../../../roles/process/local-status.ts'
 import { type Call, type HandlersOf, one } from '../../call/call.ts'
@@ -35,8 +37,13 @@ export const handlers: HandlersOf<'role-consumers'> = {
     await waitForApplied(call, written.index)
     const holders = [...node.control().members.values()]
       .filter(({ id }) => member === '' ? fenceOf(node.control(), name, id) !== null : id === member)
-    const nodes = await Promise.all(holders.map(async holder =>
-      ({ node: holder.name, ...await whenFollowed(call, holder, written.index, untilMs) })))
+    const nodes = await Promise.all(holders.map(async holder => {
+      // The mark is read first, because the consumer raises it as soon as it goes on.
+      const mark = highWaterMark(node.control(), name, holder.id, followUpSeries(consumer))?.ordinal[0] ?? 0
+      const followed = await whenFollowed(call, holder, written.index, untilMs)
+      const isReplay = (followed.from ?? (target ?? mark) + 1) <= mark
+      return { node: holder.name, ...followed, ...isReplay && { followedUpThrough: mark } }
+    }))
     return one(call, 'ConsumerMoved', { ...written, from: target === null ? null : target + 1, nodes }, 'linearizable')
   }
 }

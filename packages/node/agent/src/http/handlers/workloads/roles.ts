@@ -3,11 +3,12 @@ import { type Role as ApiRole, errorOf } from '@hivemind/api'
 import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {
-  copySource, type EntryBodies, errorFromCode, fenceOf, grantsOf, holdersOf, isSameSchema,
+  copySource, declaredBy, type EntryBodies, errorFromCode, fenceOf, grantsOf, holdersOf, isSameSchema,
   missingCapabilities, needsLease, type Placement, type Role, type RoleSpec, type RoleUpdate, runsOn, workingHolders
 } from '@hivemind/control'
 import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
+import { entryTypeWarnings, eventWarnings, type NextRole, replayError } from '../../../roles/code/event-changes.ts'
 import { changedParts } from '../../../roles/code/manifest-changes.ts'
 import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
@@ -78,6 +79,8 @@ export const handlers: HandlersOf<'roles'> = {
     }
     const manifest = forAllMembers(call.node.control(), name, where, described)
     const fact = withKeptFields(call.node.control(), { role: name, source: copySource(where), from, ...manifest })
+    const { members, selector } = role
+    const warned = reviewEvents(call, { ...fact, members, ...selector !== undefined && { selector } })
     if (dryRun !== true) await requireCopies(call, where)
     const adopted = kindsToAdopt(call, fact)
     const written = dryRun === true
@@ -85,7 +88,9 @@ export const handlers: HandlersOf<'roles'> = {
       : await adoptKinds(call, adopted, async () =>
         await proposeOne(call, draft(call, 'role-update-begun', fact, { reason })))
     await waitForApplied(call, written.index)
-    const updated = { name, version: manifest.version, revision: from + 1, config: manifest.config as Settings }
+    const updated = {
+      name, version: manifest.version, revision: from + 1, config: manifest.config as Settings, ...warned
+    }
     return one(call, 'RoleUpdating', { ...written, role: { ...updated, ...workOf(manifest) } }, 'linearizable')
   },
 
@@ -133,6 +138,15 @@ const workOf = ({ actions = [], consumes = [] }: RoleSpec) => ({
   consumers: consumes.map(({ name, events }) => ({ name, events: [...events] }))
 })
 
+/** Compare a change with the state before it is written. @throws {HivemindError} HIVE_CONSUMER_POSITION */
+function reviewEvents ({ node }: AnyCall, next: NextRole): Pick<ApiRole, 'warnings'> {
+  const error = replayError(node.control(), next)
+  if (error !== null) throw new HivemindError(error)
+  return warningsField(eventWarnings(node.control(), next))
+}
+
+const warningsField = (warnings: string[]): Pick<ApiRole, 'warnings'> => warnings.length === 0 ? {} : { warnings }
+
 type EnableOptions = Pick<Call<'role-enable'>['body'], 'source' | 'config' | 'user'>
 
 /** Load the code of a role, and make the entry that enables it from its manifest. */
@@ -150,6 +164,7 @@ async function describe (
 
 async function enable (call: Call<'role-enable'>, fact: EntryBodies['role-enabled']) {
   const { dryRun, reason } = call.body
+  const warned = reviewEvents(call, fact)
   if (dryRun !== true) await requireCopies(call, fact.source)
   const adopted = kindsToAdopt(call, fact)
   const written = dryRun === true
@@ -160,7 +175,7 @@ async function enable (call: Call<'role-enable'>, fact: EntryBodies['role-enable
   return {
     ...written, role: {
       name, version, revision: from + 1, config: config as Settings, ...selector === undefined ? {} : { selector },
-      ...adopted.length === 0 ? {} : { adopts: adopted.map(({ id }) => id) }, ...workOf(fact)
+      ...adopted.length === 0 ? {} : { adopts: adopted.map(({ id }) => id) }, ...workOf(fact), ...warned
     }
   }
 }
@@ -178,10 +193,11 @@ async function moveRole (call: Call<'role-update'>, placement: Placement) {
       errorFromCode('HIVE_ROLE_UPDATING', `role ${name} is being updated to ${update.to.version}`)
     )
   const entry = draft(call, 'role-enabled', withPlacement(call, role, placement), { reason })
+  const warned = reviewEvents(call, entry.body)
   const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
   await waitForApplied(call, written.index)
   const { selector } = placement
-  const moved = { name, version, revision: revision + 1, ...selector !== undefined && { selector } }
+  const moved = { name, version, revision: revision + 1, ...selector !== undefined && { selector }, ...warned }
   return one(call, 'RoleUpdating', { ...written, role: moved }, 'linearizable')
 }
 
@@ -233,6 +249,8 @@ function roleOf ({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, role: Role,
     ...(consumes && {
       consumes: consumes.map(({ name, events, from, resumes }) => ({ name, events: [...events], from, resumes }))
     }),
+    ...role.events && { eventTypes: declaredBy(role).map(({ type, needs }) => ({ type, needs: needs ?? null })) },
+    ...warningsField(entryTypeWarnings(role)),
     actions: (role.actions ?? []).map(action => ({ ...action })),
     templates: processes.map(({ name: template, about, multiplicity, opens, managed }) =>
       ({ name: template, about, multiplicity, opens: [...opens], managed })),

@@ -149,10 +149,13 @@ export const roleEnable = defineCommand({
       await client.call('role-enable', { body: { ...body, ...dryRunOf(isTried), ...reasonOf(reason) } })
     const forecast = async (tried: NextVersion | undefined): Promise<readonly string[]> => {
       const role = tried === undefined ? enabled.find(one => isSameOrigin(one.source, source)) : before(tried.name)
-      if (role === undefined) return []
+      if (role === undefined) return tried?.warnings ?? []
       const change = { config: config ?? {}, isEligible: (node: Node) => isChosen(body, node) }
       const next = tried ?? await tryQuietly(role, write)
-      return [...await forecastRole(context, role, change), ...await workLosingCode(client, role, next)]
+      return [
+        ...await forecastRole(context, role, change), ...await workLosingCode(client, role, next),
+        ...next.warnings ?? []
+      ]
     }
     const reply = await writeSettings(context, options, name => before(name)?.config, write, forecast, losses)
     const { role } = reply.item
@@ -289,7 +292,8 @@ export const roleUpdate = defineCommand({
         return [
           ...settingsLosingValue(role, asked, version),
           ...await forecastRole(context, role, { config: next.config ?? role.config }),
-          ...await workLosingCode(client, role, version)
+          ...await workLosingCode(client, role, version),
+          ...version.warnings ?? []
         ]
       })
       const { version, revision } = reply.item.role

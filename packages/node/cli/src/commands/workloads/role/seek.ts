@@ -56,6 +56,10 @@ export const roleSeek = defineCommand({
     const isReplay = to === 'oldest' || typeof to === 'number'
     const ahead = nodes.filter(({ from }) => isReplay && from !== null && from !== wanted)
     const lines = nodes.map(holder => `${consumer} ${outcomeText(holder, ahead.includes(holder))}`)
+    for (const { node: holder, followedUpThrough: through } of nodes) {
+      if (through === undefined) continue
+      context.progress.print(`warning: on ${holder}, events up to entry ${through} get no follow-ups again`)
+    }
     if (ahead.length === 0 && nodes.every(({ from }) => from !== null)) {
       showWritten(context, reply, lines.join('\n') || `${consumer} goes on when a node holds ${name}`)
       return EXIT.ok

@@ -120,9 +120,12 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   const resets = asks && role !== undefined
     ? [...resetText(role.name, lostBy(role).map(([key]) => key)), ...losses(role.name)]
     : []
-  await announce(context, await forecast(role), { yes: !asks || resets.length > 0 })
+  const foreseen = await forecast(role)
+  await announce(context, foreseen, { yes: !asks || resets.length > 0 })
   await confirm(context, resets.length === 0, role?.name ?? '', resets.join('; and '))
   const reply = dryRun && tried !== null ? tried : await write(false)
+  // A script enables a new role without a trial, which would load its code a second time.
+  await announce(context, reply.item.role.warnings?.filter(one => !foreseen.includes(one)) ?? [], { yes: true })
   const lost = lostBy(reply.item.role)
   for (const [key, value] of lost)
     context.progress.hint(`(the setting ${key} was ${JSON.stringify(value)}, and ${dryRun ? 'would get' : 'gets'} its default)`)

@@ -60,8 +60,11 @@ export function roleText (style: Style, role: Role, on?: string): string {
       `${name}: ` +
         `${printable(own.join(', ')) || 'any fields'}${alike ? '' : '; the schema differs, see hivemind kind show'}`
     ]),
+    ...(role.eventTypes ?? []).map(({ type, needs }, at): readonly [string, string] =>
+      [at === 0 ? 'declares' : '', printable(needs === null ? type : `${type}, needs ${needs}`)]),
     ...(role.consumes ?? []).map(({ name, events }, at): readonly [string, string] =>
       [at === 0 ? 'consumes' : '', printable(`${name}: ${events.join(', ')}`)]),
+    ...(role.warnings ?? []).map(warning => ['warning', `this role ${printable(warning)}`] as const),
     ['degraded', role.degraded === 'stop' ? 'stops without a quorum' : 'continues without a quorum'],
     ['settings', printable(JSON.stringify(config))],
     ['revision', `${role.revision}, ${ageText(style, role.changedAt)}, index ${role.changedIndex}`],

@@ -98,6 +98,7 @@ export async function changeNodes (context: Context, name: string, options: Node
   ])
   const isEligible = (node: Node): boolean => isChosen({ members, selector }, node)
   const dropped = departureOf(name, nodes, nodes.filter(isEligible))?.nodes ?? []
+  await announce(context, trial.item.role.warnings ?? [], { yes: options.yes || dropped.length > 0, dryRun })
   if (dropped.length > 0) {
     await announce(context, await forecastRole(context, present, { isEligible, namesNodes: true }), { yes: true })
     const action = `disable role ${name} on ${dropped.join(', ')}, which ends what it serves there`

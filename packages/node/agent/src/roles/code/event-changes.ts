@@ -1,0 +1,132 @@
+/**
+ * What the next version or placement of a role changes about events. Each warning completes "this ...", and is given
+ * only by the change that causes it. Pure.
+ */
+import { canonical, type ErrorDetails, type EventAuthor, isAsStrict } from '@hivemind/base'
+import {
+  type ConsumerSpec, type Control, declaredBy, type EventTypeSpec, errorOf, isEntryType, NODE_EVENT_BY_ENTRY,
+  type Placement, type RoleSpec, runsOn
+} from '@hivemind/control'
+import { consumersOf, producersOf } from '../../events/type-users.ts'
+
+type Tables = Pick<Control, 'roles' | 'eventTypes' | 'consumers' | 'members' | 'voters'>
+type Placed = RoleSpec & Placement
+export type NextRole = Placed & { readonly role: string }
+
+const NODES_SHOWN = 5
+
+const consumerOf = (version: RoleSpec | undefined, name: string): ConsumerSpec | undefined =>
+  version?.consumes?.find(one => one.name === name)
+
+/** Why a version is refused: a store of the SDK starts empty, so it would repeat the work of the present consumer. */
+export function replayError ({ roles }: Tables, { role, consumes = [] }: NextRole): ErrorDetails | null {
+  // Checkpoints lag or stay on the nodes, so the state cannot prove that a consumer has applied nothing.
+  const replaying = consumes.find(({ name, startsEmpty }) => {
+    const present = consumerOf(roles.get(role), name)
+    return startsEmpty && present !== undefined && present.rechecks !== true
+  })
+  if (replaying === undefined) return null
+  const message = `consumer ${replaying.name} of ${role} gets an empty store, and would apply all its events again`
+  return errorOf('HIVE_CONSUMER_POSITION', message, {
+    hint: 'Give the store the option initialPosition: sql => THE OLD POSITION, or () => null to replay on purpose. ' +
+      'To start with new events only, rename the consumer.'
+  })
+}
+
+export function eventWarnings (control: Tables, next: NextRole): string[] {
+  const present = control.roles.get(next.role)
+  const known = entryTypeWarnings(present)
+  return [
+    ...entryTypeWarnings(next).filter(warning => !known.includes(warning)),
+    ...(next.events?.imports ?? [])
+      .filter(type => !control.eventTypes.has(type) && !present?.events?.imports.includes(type))
+      .map(type => `uses ${type}, which no role has declared yet; it is unchecked until a role lists it in "events"`),
+    ...declaredBy(next).flatMap(spec => [
+      ...affectedRoles(control, next, spec), ...loosening(control, spec), ...tightening(control, next, spec),
+      ...exposure(control, next, spec.type)
+    ]),
+    ...(next.consumes ?? []).flatMap(spec => consumerChanges(next.role, consumerOf(present, spec.name), spec))
+  ]
+}
+
+/** Consumers get appended events, and never the cluster's own entries of the same name. */
+export function entryTypeWarnings (version: RoleSpec | undefined): string[] {
+  return (version?.consumes ?? []).flatMap(({ name, events }) => events.filter(isEntryType).map(type => {
+    const constant = NODE_EVENT_BY_ENTRY.get(type)?.replace(':', '_').toUpperCase()
+    const advice = constant === undefined
+      ? 'use "watches", or NODE_JOINED, NODE_FAILED, NODE_RETURNED and NODE_LEFT for nodes'
+      : `use ${constant} from @hivemind/role`
+    return `gives the consumer ${name} only appended events named ${type}, and none of the cluster's entries; ${advice}`
+  }))
+}
+
+const presentNeeds = ({ eventTypes }: Tables, type: string): EventAuthor | undefined =>
+  eventTypes.get(type)?.restriction?.needs
+
+const excludesRoles = (needs: EventAuthor | undefined): boolean => needs === 'operator' || needs === 'admin'
+
+const authorsText = (needs: EventAuthor | undefined): string =>
+  needs === undefined ? 'every node and operator' : `${needs}s`
+
+function affectedRoles (control: Tables, { role }: NextRole, { type, schema, needs }: EventTypeSpec): string[] {
+  const before = declaredBy(control.roles.get(role)).find(one => one.type === type) ?? control.eventTypes.get(type)
+  if (canonical(before?.schema ?? null) === canonical(schema) && presentNeeds(control, type) === needs) return []
+  const producers = producersOf(control, type).filter(name => name !== role)
+  const users = [...new Set([...producers, ...consumersOf(control, type)])].filter(name => name !== role)
+  if (users.length === 0) return []
+  const refused = excludesRoles(needs) && producers.length > 0 ? `; ${producers.join(', ')} cannot append it` : ''
+  return [`${before === undefined ? 'declares' : 'changes'} ${type}, which other roles use: ${users.join(', ')}${refused}`]
+}
+
+function loosening (control: Tables, { type, needs }: EventTypeSpec): string[] {
+  const before = presentNeeds(control, type)
+  if (isAsStrict(needs, before)) return []
+  return [`lets ${authorsText(needs)} append ${type}, which was restricted to ${authorsText(before)}`]
+}
+
+function tightening (control: Tables, { role, consumes = [] }: NextRole, { type, needs }: EventTypeSpec): string[] {
+  if (isAsStrict(presentNeeds(control, type), needs)) return []
+  const hasPosition = (name: string): boolean =>
+    [...control.consumers.values()].some(record => record.role === role && record.name === name)
+  const readsEarlier = consumes
+    .some(({ name, events, from }) => events.includes(type) && (from === 'oldest' || hasPosition(name)))
+  const readers = [...new Set([...consumersOf(control, type), ...readsEarlier ? [role] : []])]
+  if (readers.length === 0) return []
+  return [`restricts ${type} to ${authorsText(needs)}; if a consumer of ${readers.join(', ')} still has earlier events ` +
+    'of that type to read, it stops at them, because their authors were not checked']
+}
+
+/** The nodes without a vote on which root can act as the role, and so append a type that is meant for people. */
+function exposedNodes (control: Tables, version: Placed | undefined, type: string): string[] {
+  if (version === undefined || !excludesRoles(declaredBy(version).find(one => one.type === type)?.needs)) return []
+  if (version.selector !== undefined) return [`every node with ${version.selector}`]
+  if (version.members.length === 0) return version.holders === 0 ? ['every node'] : [] // Only voters are elected.
+  return [...control.members.values()]
+    .filter(({ id }) => runsOn(control, version, id) && !control.voters.includes(id))
+    .map(({ name }) => name)
+}
+
+function exposure (control: Tables, next: NextRole, type: string): string[] {
+  const before = exposedNodes(control, control.roles.get(next.role), type)
+  const added = exposedNodes(control, next, type).filter(node => !before.includes(node))
+  if (added.length === 0 || before.includes('every node')) return []
+  const more = added.length > NODES_SHOWN ? ` and ${added.length - NODES_SHOWN} more` : ''
+  return [`lets root on ${added.slice(0, NODES_SHOWN).join(', ')}${more} append the restricted type ${type} as role ` +
+    `${next.role}; to prevent that, declare the type in a role that runs only on voters`]
+}
+
+function consumerChanges (role: string, present: ConsumerSpec | undefined, next: ConsumerSpec): string[] {
+  if (present === undefined) return []
+  const warnings: string[] = []
+  const gained = next.events.filter(type => !present.events.includes(type))
+  if (gained.length > 0) {
+    const replay = next.resumes ? '' : `, or replay all its types with: hivemind role seek ${role} ${next.name} --to INDEX`
+    warnings.push(`adds ${gained.join(', ')} to the consumer ${next.name} of ${role}, which has skipped such events ` +
+      `so far; to get those, add a consumer with from: 'oldest'${replay}`)
+  }
+  if (present.rechecks && !next.rechecks) {
+    warnings.push(`takes the consumer ${next.name} of ${role} off its store, so it continues from ` +
+      `${next.resumes ? 'the position that its own resume returns' : 'its last checkpoint'}, and may apply events again`)
+  }
+  return warnings
+}
