@@ -48,6 +48,7 @@ for (const voters of [1, 3]) {
     t.strictSame(codes, ['HIVE_LOW_SPACE'])
     t.ok(count > 20, `${count} events were accepted`)
 
+    t.match((await type('a', 'log append --type flood 1 --dry-run')).stderr, /error HIVE_LOW_SPACE/)
     t.match((await type('a', 'log append --type flood 1')).stderr, /voters? [abc].* nearly full.*Free some space/s)
     t.match((await type('p', 'resource create note mine')).stderr, /HIVE_LOW_SPACE/)
     expectOk(await type('a', 'access-token revoke producer'))

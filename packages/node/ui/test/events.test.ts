@@ -20,6 +20,7 @@ t.test('an entry says what happened to which object, why, and by whom', async t 
   for (const [given, expected] of [
     [entry('member-failed', { member: 'ID' }, { actor: 'leader' }), 'node/px-1|became unreachable||leader'],
     [entry('member-drained', { member: 'ID', draining: true }, { reason: 'fan' }), 'node/px-1|is draining|fan|ann'],
+    [entry('event-type-removed', { type: 'a.b' }), '|The declaration of a.b was removed||ann'],
     [entry('setting-changed', { key: 'x' }), '|Setting changed||ann'],
     [changed('hivemind-app/shop', { wanted: 2, serving: 1 }), 'hivemind-app/shop|rolls out release 2||deployer'],
     [changed('hivemind-app/shop', failed), 'hivemind-app/shop|gave up release 3|it crashed|deployer'],

@@ -1,5 +1,6 @@
 /** Errors of the API, on the side of the client and of the agent. */
-import { defineErrors, EXIT, errorFactory, sharedErrors } from '@hivemind/base'
+import { defineErrors, type ErrorDetails, EXIT, errorFactory, sharedErrors } from '@hivemind/base'
+import type { Problem } from './schemas/envelope.ts'
 
 export const errors = defineErrors({
   HIVE_AGENT_UNREACHABLE: {
@@ -124,3 +125,23 @@ export const errors = defineErrors({
 export const apiErrors = { ...sharedErrors, ...errors }
 export const errorOf = errorFactory(apiErrors)
 export type ApiErrorCode = keyof typeof apiErrors
+
+/** An error in the form of problem details (RFC 9457), as the API shows it. */
+export function problemOf (details: ErrorDetails, requestId: string): Problem {
+  const { code, message, hint, exit, status, changed, retry, issue } = details
+  return {
+    type: `docs/errors.md#${code.toLowerCase()}`,
+    title: titleOf(code),
+    status,
+    code,
+    detail: message,
+    hint, exit, changed, retry, requestId, ...issue && { issue }
+  }
+}
+
+/** The title of an error code; for codes of other packages it is made from the code. */
+function titleOf (code: ErrorDetails['code']): string {
+  if (Object.hasOwn(apiErrors, code)) return apiErrors[code as ApiErrorCode].about
+  const words = code.slice('HIVE_'.length).toLowerCase().replaceAll('_', ' ')
+  return words.charAt(0).toUpperCase() + words.slice(1)
+}

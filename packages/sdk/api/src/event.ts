@@ -6,6 +6,10 @@ import { API_LIMITS } from './limits.ts'
 
 const TYPE = NAMES.event.pattern
 
+/** Whether an error says that the declaration of a type has refused one event, for its payload or its author. */
+export const breaksDeclaration = ({ code }: { readonly code: string }): boolean =>
+  code === 'HIVE_EVENT_INVALID' || code === 'HIVE_EVENT_FORBIDDEN'
+
 /**
  * Validate an event and serialise its payload.
  *

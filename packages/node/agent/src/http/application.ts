@@ -6,12 +6,11 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { API_LIMITS, errorOf, PATHS, STREAM_ROUTES, TEXT_ROUTES, TUNNEL_PATH } from '@hivemind/api'
+import { API_LIMITS, errorOf, PATHS, problemOf, STREAM_ROUTES, TEXT_ROUTES, TUNNEL_PATH } from '@hivemind/api'
 import { decodeText, HivemindError, type NodeId, parseJson } from '@hivemind/base'
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
 import { AppendQueue } from '../events/append-queue.ts'
 import type { Log } from '../os/logging.ts'
-import { problemOf } from '../status/problem-details.ts'
 import {
   ANONYMOUS,
   authenticate,

@@ -1,12 +1,12 @@
 /** The status of this node in the form of the API. The routes, `hivemind-lite` and bug reports all show it. */
 import type { ClusterProblem, DebugState, Joining, Meta, ProblemSummary, Status } from '@hivemind/api'
+import { problemOf } from '@hivemind/api'
 import { underCauses } from '@hivemind/api/health'
 import { isShutOut, missingCapabilities } from '@hivemind/control'
 import type { NodeView } from '@hivemind/kernel'
 import type { ClusterProblem as KnownProblem } from '@hivemind/role/protocol'
 import { timeText } from '../os/time.ts'
 import type { AgentStatus, LocalNode } from './local-node.ts'
-import { problemOf } from './problem-details.ts'
 import { quorumOf } from './quorum.ts'
 
 /** A node and the length of its ticks, which is all that a report about it needs. */

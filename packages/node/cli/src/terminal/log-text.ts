@@ -3,6 +3,12 @@ import type { FollowStatus, LogRow } from '@hivemind/api'
 import { formatDuration, paint, printable, type Style, sign } from '@hivemind/command/output'
 
 const TYPE_WIDTH = 20
+/** The form of the cluster's own types, such as `member-removed`. It also covers those of later releases. */
+const ENTRY_TYPE = /^(?:[a-z]+(?:-[a-z]+)+|undecodable)$/i
+
+/** An appended event may have any type, so one that could be mistaken for a decision of the cluster is marked. */
+export const typeText = ({ kind, type }: Pick<LogRow, 'kind' | 'type'>): string =>
+  kind === 'event' && ENTRY_TYPE.test(type) ? `${type} (event)` : type
 
 /** `    812  12:03:04  user.created          {"name":"ada"}`. The payload is truncated on a terminal. */
 export function rowText (row: LogRow, style: Style): string {
@@ -10,7 +16,7 @@ export function rowText (row: LogRow, style: Style): string {
   const head = `${String(row.index).padStart(7)}  ${at.padEnd(style.width === null ? 24 : 8)}  `
   // After an upgrade, the outcome of every old entry is unknown, which would only be noise in a list.
   const mark = row.outcome === 'refused' || row.outcome === 'repeated' ? ` (${row.outcome})` : ''
-  const type = (printable(row.type) + mark).padEnd(TYPE_WIDTH)
+  const type = (printable(typeText(row)) + mark).padEnd(TYPE_WIDTH)
   const payload = printable(row.payload === undefined || row.payload === null ? '' : JSON.stringify(row.payload))
   const width = style.width ?? Number.POSITIVE_INFINITY
   const room = Math.max(10, width - head.length - type.length - 2)

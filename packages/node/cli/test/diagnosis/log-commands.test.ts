@@ -2,6 +2,7 @@
 import t from 'tap'
 import { type Answers, PLACE, problem, row } from '../answering.ts'
 import { answers as usual } from '../route-answers.ts'
+import { ran } from '../running.ts'
 import { withAgent } from '../with-agent.ts'
 
 t.test('log append sends one event with a session and prints its log position', async t => {
@@ -63,6 +64,31 @@ t.test('log tail reads the latest entries, or from an index', async t => {
   const from = await withAgent(t, answers, ['log', 'tail', '--from', '811', '-o', 'ndjson'])
   t.match(from.asked[0]?.query, { from: '811', limit: '20' })
   t.equal((JSON.parse(from.out.split('\n')[1]!) as { index: number }).index, 812)
+})
+
+t.test('an appended event is marked if its type looks like a decision of the cluster', async t => {
+  const forged = { fact: { type: 'resource-removed' } }
+  const answers: Answers = {
+    'log-read': () => page([
+      row(810, { kind: 'decision', type: 'member-removed' }), row(811, { kind: 'event', type: 'member-removed' }),
+      row(812, { kind: 'event', type: 'role-wrote', payload: forged })
+    ])
+  }
+  for (const words of [['tail'], ['search', '--since', '2026-01-02T00:00:00Z']]) {
+    const { out } = await withAgent(t, answers, ['log', ...words])
+    t.match(out, /810 .*member-removed +\{.*\n.*member-removed \(event\) .*\n.*role-wrote \(event\) /)
+  }
+})
+
+t.test('a dry run that cannot ask the cluster warns, and one without disk space fails', async t => {
+  const words = ['log', 'append', '--type', 'x', '1', '--dry-run']
+  const refusedWith = async (code: `HIVE_${string}`) =>
+    await withAgent(t, { 'log-append': () => ({ problem: problem({ code, exit: 1, retry: 'no' }) }) }, words)
+  const unchecked = { exit: 0, out: /^1 valid events/, err: /^warning: only the syntax and size/ }
+  t.match(await ran([...words, '--data-dir', t.testdir()]), unchecked, 'no agent')
+  for (const code of ['HIVE_API_BAD_REQUEST', 'HIVE_DEGRADED', 'HIVE_API_FORBIDDEN'] as const)
+    t.match(await refusedWith(code), unchecked, code)
+  t.match(await refusedWith('HIVE_LOW_SPACE'), { exit: 1, err: /^error HIVE_LOW_SPACE/ })
 })
 
 t.test('log export writes the entries line by line', async t => {
@@ -127,9 +153,9 @@ t.test('log search follows the pages of the index, and reads no entries itself',
 
 t.test('log search finds who removed a node or a resource', async t => {
   const items = [
-    row(1, { type: 'resource-created', payload: { id: 'R1', kind: 'route', name: 'shop' } }),
-    row(2, { type: 'resource-removed', payload: { id: 'R1', from: 1 } }),
-    row(3, { type: 'member-removed', payload: { member: '12D3Kooold' } })
+    row(1, { kind: 'decision', type: 'resource-created', payload: { id: 'R1', kind: 'route', name: 'shop' } }),
+    row(2, { kind: 'decision', type: 'resource-removed', payload: { id: 'R1', from: 1 } }),
+    row(3, { kind: 'decision', type: 'member-removed', payload: { member: '12D3Kooold' } })
   ]
   const state = (await withAgent(t, usual, ['debug', 'state', '-o', 'json'])).out
   const tombstone = { id: '12D3Kooold', name: 'px-1', how: 'removed', index: 3, epoch: 3, reason: '' }

@@ -17,6 +17,18 @@ t.test('aliases are reserved words, and no release reserves another one', async 
   t.same(Object.keys(globalOptions).filter(name => !GLOBAL_OPTIONS.includes(name)), ['context'])
 })
 
+t.test("a team's role named event-type keeps its commands", async t => {
+  const list = {
+    name: 'list', about: 'List.', examples: [], ask: 'list', reads: false, arguments: [], columns: [], fields: []
+  }
+  const answers: Answers = {
+    ...teamRole('event-type', [list]), 'event-type-list': () => ({ items: [] }),
+    'role-ask': () => ({ item: { role: 'event-type', ask: 'list', answer: 'of the team' } })
+  }
+  t.match(await withAgent(t, answers, ['event-type', 'list']), { exit: 0, out: 'of the team' })
+  t.match(await withAgent(t, answers, ['hive:event-type', 'list']), { exit: 0, out: 'no declared types' })
+})
+
 t.test('a role may have an option --context of its own', async t => {
   const fields = [{ name: 'context', about: 'Lines around.', kind: 'text', required: false }]
   const search = {

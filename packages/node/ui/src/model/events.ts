@@ -88,6 +88,7 @@ function phraseOf (type: string, body: unknown, { object = '', member }: Entry, 
       return { object: `node/${textAt(body, 'claim', 'name')}`, text: 'asks to join', tone: 'busy' }
     case 'join-approved': case 'join-denied': return decisionPhrase(type, body, nodes)
     case 'role-enabled': case 'role-disabled': return { object: role, text: `was ${type.slice('role-'.length)}` }
+    case 'event-type-removed': return { text: `the declaration of ${textAt(body, 'type')} was removed` }
     case 'role-granted': return { object: role, text: `was given to ${nodeText(name)}` }
     default: return {}
   }

@@ -59,7 +59,15 @@ export interface ExportOptions {
   readonly signal?: AbortSignal
 }
 
+/** A type from `defineEvent` of `@hivemind/role`. Its schema tells the type of the payload, as a Standard Schema. */
+export interface TypedEvent<Payload> {
+  readonly type: string
+  readonly schema: { readonly '~standard': { readonly types?: { readonly input: Payload } | undefined } }
+}
+
 export interface LogClient {
+  /** Append one event of a type from `defineEvent`, exactly once. The compiler checks the payload. */
+  append<Payload> (type: TypedEvent<Payload>, payload: NoInfer<Payload>, options?: AppendOptions): Promise<Appended>
   /**
    * Append one event, exactly once. Concurrent calls share requests; await each call to guarantee the order.
    *
@@ -152,12 +160,19 @@ export function connect (options: ConnectOptions = {}): Client {
   }
 }
 
+type TypedAppend = [type: TypedEvent<unknown>, payload: unknown, options?: AppendOptions | undefined]
+type PlainAppend = Parameters<LogClient['append']>
+
+const isTyped = (given: TypedAppend | PlainAppend): given is TypedAppend =>
+  'schema' in given[0] && !('payload' in given[0])
+
 function logClient (
   transport: Transport, call: Client['call'], defaultDeadlineMs: number, closed: AbortSignal
 ): LogClient {
   let appender: Appender | null = null
   return {
-    append (event, options) {
+    append (...given: TypedAppend | PlainAppend) {
+      const [event, options] = isTyped(given) ? [{ type: given[0].type, payload: given[1] }, given[2]] : given
       appender ??= new Appender(transport, closed)
       return appender.append(event, { deadlineMs: defaultDeadlineMs, ...options })
     },

@@ -2,31 +2,42 @@
  * Appends the events of a call. The leader checks each against its declared type, and refuses only that event, because
  * a client may have packed the appends of many callers into one request.
  */
-import { type AppendResult, checkEvent } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+import { type AppendResult, breaksDeclaration, checkEvent, problemOf } from '@hivemind/api'
+import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { type Draft, errorOf } from '@hivemind/control'
-import type { ProposeResult } from '@hivemind/kernel'
-import { problemOf } from '../../status/problem-details.ts'
+import { lowSpaceError, type ProposeResult } from '@hivemind/kernel'
+import { checkDraft } from '../auth/authorisation.ts'
 import type { Call } from './call.ts'
 import { proposeEvents } from './repeated-events.ts'
-import { draft, waitForApplied } from './write-commands.ts'
+import { catchUp, draft, waitForApplied } from './write-commands.ts'
 
 type Append = Call<'log-append'>
 
-const BROKEN_CONTRACT: ReadonlySet<string> = new Set(['HIVE_EVENT_INVALID', 'HIVE_EVENT_FORBIDDEN'])
-
 /** @throws {HivemindError} if the request fails as a whole, or its only event breaks the contract of its type */
 export async function appendEvents (call: Append): Promise<AppendResult[]> {
-  const { events } = call.body
+  const { events, dryRun } = call.body
   // All sizes are checked before the first event is proposed, so a refused request has changed nothing.
   const bytes = events.reduce((sum, { type, payload }) => sum + checkEvent(type, payload), 0)
+  if (dryRun === true) return await checkEvents(call)
   leaveTokensToVoters(call)
   const results = await call.appends.run({ events: events.length, bytes }, call.deadlineMs, (deadlineMs, release) =>
     proposeInWindow(deadlineMs === call.deadlineMs ? call : { ...call, deadlineMs }, release))
-  const [only] = results.length === 1 ? results : []
-  // A script that sends one event may look at nothing but the status.
-  if (only?.type === 'refused' && BROKEN_CONTRACT.has(only.error.code)) throw new HivemindError(only.error)
-  return results.map(result => resultOf(result, call.request.id))
+  return results.map(result => resultOf(call, result))
+}
+
+/** Give the leader's verdicts, without appending anything. */
+async function checkEvents (call: Append): Promise<AppendResult[]> {
+  const { node, caller } = call
+  const index = await catchUp(call)
+  leaveTokensToVoters(call)
+  const shortOfSpace = node.votersShortOfSpace()
+  if (shortOfSpace.length > 0) throw new HivemindError(lowSpaceError(shortOfSpace))
+  return draftsOf(call).map(one => {
+    checkDraft(caller, node.control(), one)
+    const error = node.precheck(one)
+    if (error !== null) return errorResult(call, error)
+    return { type: 'appended', index, term: 0, epoch: 0, txid: '', dryRun: true }
+  })
 }
 
 function needsPermission ({ node }: Append, type: string): boolean {
@@ -69,8 +80,14 @@ async function proposeInWindow (call: Append, release: () => void): Promise<read
   }
 }
 
-function resultOf (result: ProposeResult, requestId: string): AppendResult {
-  if (result.type === 'refused') return { type: 'refused', problem: problemOf(result.error, requestId) }
+function resultOf (call: Append, result: ProposeResult): AppendResult {
+  if (result.type === 'refused') return errorResult(call, result.error)
   const { index, term, epoch, txid } = result
   return { type: 'appended', index, term, epoch, txid }
+}
+
+function errorResult ({ body, request }: Append, error: ErrorDetails): AppendResult {
+  // A script that sends one event may look at nothing but the status.
+  if (body.events.length === 1 && breaksDeclaration(error)) throw new HivemindError(error)
+  return { type: 'refused', problem: problemOf(error, request.id) }
 }

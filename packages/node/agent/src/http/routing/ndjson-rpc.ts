@@ -19,11 +19,19 @@ import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import {
-  API_LIMITS, CALLS_PATH, CALLS_PROTOCOL, errorOf, NdjsonReader, PATHS, type RouteName, STREAM_ROUTES, TEXT_ROUTES
+  API_LIMITS,
+  CALLS_PATH,
+  CALLS_PROTOCOL,
+  errorOf,
+  NdjsonReader,
+  PATHS,
+  problemOf,
+  type RouteName,
+  STREAM_ROUTES,
+  TEXT_ROUTES
 } from '@hivemind/api'
 import { checkParsed, decodeText, HivemindError } from '@hivemind/base'
 import type { AuditLog } from '../../audit/audit-log.ts'
-import { problemOf } from '../../status/problem-details.ts'
 import type { Caller } from '../auth/authentication.ts'
 import { checkAccess } from '../auth/authorisation.ts'
 import type { Handlers, ReplyHead, Service } from '../call/call.ts'

@@ -1,9 +1,9 @@
 /** The routes for the replicated log: append events, and read, follow and search its entries. */
 import * as z from 'zod'
 import { API_LIMITS } from '../../limits.ts'
-import { list, one, problem } from '../../schemas/envelope.ts'
+import { list, one, problem, written } from '../../schemas/envelope.ts'
 import {
-  epoch, eventType, index, queryNumber, reason, session, sha256, term, time, txid
+  dryRun, epoch, eventType, index, queryNumber, reason, session, sha256, term, time, txid
 } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
@@ -76,14 +76,15 @@ const logMatches = list(
 
 /** The log position of an event, or its error. */
 const appendResult = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('appended'), index, term, epoch, txid }),
+  z.object({ type: z.literal('appended'), index, term, epoch, txid, dryRun: written.shape.dryRun }),
   z.object({ type: z.literal('refused'), problem })
 ]).meta({ id: 'AppendResult' })
 export type AppendResult = z.output<typeof appendResult>
 
 export const routes = {
   'log-append': {
-    about: 'Append events. The response has a log position or an error for each event, in the same order.',
+    about: 'Append events. The response has a log position or an error for each event, in the same order. ' +
+      'A declared type can refuse an event with HIVE_EVENT_INVALID or HIVE_EVENT_FORBIDDEN.',
     method: 'POST', path: '/v1/log',
     permission: 'operator', needsNoVoter: true,
     body: z.strictObject({
@@ -93,6 +94,7 @@ export const routes = {
       }),
       sequence: z.int().min(1).optional()
         .meta({ description: 'Sequence number of the first event. The others follow consecutively.' }),
+      dryRun: dryRun.optional(),
       reason: reason.optional()
     }).refine(
       body => (body.session === undefined) === (body.sequence === undefined),

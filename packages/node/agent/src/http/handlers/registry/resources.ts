@@ -1,5 +1,5 @@
 /** The handlers for resources, which hold the desired state of everything that the cluster manages by name. */
-import { type Resource as ApiResource, errorOf, type ResourceOutcome } from '@hivemind/api'
+import { type Resource as ApiResource, errorOf, problemOf, type ResourceOutcome } from '@hivemind/api'
 import {
   canonical, type ErrorDetails, HivemindError, type Index, type NodeId, parseSelector, selects, type Tags
 } from '@hivemind/base'
@@ -8,7 +8,6 @@ import {
 } from '@hivemind/control'
 import { ROLE_SHARES } from '../../../calls/shares.ts'
 import { timeText } from '../../../os/time.ts'
-import { problemOf } from '../../../status/problem-details.ts'
 import { checkDraft, checkOperation } from '../../auth/authorisation.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { findMember, resourceNamed } from '../../call/lookups.ts'

@@ -1,12 +1,11 @@
 /** The handlers for asks, which are requests that a running role answers on this node or on another one. */
-import { errorOf, type RoleAnswer, type RoleAnswerRow } from '@hivemind/api'
+import { errorOf, problemOf, type RoleAnswer, type RoleAnswerRow } from '@hivemind/api'
 import { HivemindError, isNestedTooDeeply, type NodeId, parseJson } from '@hivemind/base'
 import { checkAsker, checkRemoteAsker, fenceOf } from '@hivemind/control'
 import { errors as kernelErrors } from '@hivemind/kernel'
 import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from '../../../compat.ts'
 import type { AnswerPart, RoleAsk } from '../../../roles/reach/handlers.ts'
 import type { FromNode } from '../../../roles/reach/role-reach.ts'
-import { problemOf } from '../../../status/problem-details.ts'
 import { askerOf } from '../../auth/authorisation.ts'
 import { accepts, type Call, type HandlersOf, one } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'

@@ -1,0 +1,68 @@
+/** Sends the events of one `log append` to the agent: exactly once, or as a dry run. */
+import { randomBytes } from 'node:crypto'
+import { type AppendResult, breaksDeclaration, type NewEvent } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { type Context, throwIfInterrupted } from '@hivemind/command'
+import { printable, reasonOf } from '@hivemind/command/output'
+import { lacksField } from '../compat.ts'
+
+const TRIES = 3
+
+const isResponseLost = (error: unknown): boolean =>
+  error instanceof HivemindError && error.details.changed === 'unknown' && error.details.retry !== 'no'
+
+export class EventSender {
+  readonly isDryRun: boolean
+  readonly #context: Context
+  readonly #reason: string | undefined
+  readonly #session = randomBytes(12).toString('hex')
+  #sequence = 1
+  #checkedByCluster = true
+
+  constructor (context: Context, options: { readonly reason: string | undefined, readonly dryRun: boolean }) {
+    this.#context = context
+    this.#reason = options.reason
+    this.isDryRun = options.dryRun
+  }
+
+  /** False once a dry run has failed to ask the cluster. */
+  get checkedByCluster (): boolean { return this.#checkedByCluster }
+
+  /**
+   * @returns a result for each event; none if a dry run cannot ask the cluster
+   * @throws {HivemindError} if the request fails as a whole, or a declared type refuses its only event
+   */
+  async send (events: NewEvent[]): Promise<readonly AppendResult[]> {
+    return await (this.isDryRun ? this.#check(events) : this.#append(events))
+  }
+
+  /** Session and sequence make it safe to resend a batch whose response was lost. */
+  async #append (events: NewEvent[]): Promise<readonly AppendResult[]> {
+    const body = { events, session: this.#session, sequence: this.#sequence, ...reasonOf(this.#reason) }
+    this.#sequence += events.length
+    const client = await this.#context.client()
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return (await client.call('log-append', { body })).items
+      } catch (error) {
+        if (!isResponseLost(error) || attempt === TRIES) throw error
+      }
+    }
+  }
+
+  /** Up to 0.1.6, a dry run needed no agent, no quorum and no token, so their lack is only a warning. */
+  async #check (events: NewEvent[]): Promise<readonly AppendResult[]> {
+    if (!this.#checkedByCluster) return []
+    try {
+      const client = await this.#context.client()
+      return (await client.call('log-append', { body: { events, dryRun: true } })).items
+    } catch (error) {
+      throwIfInterrupted(this.#context.io.stop, 'No event was appended.')
+      if (!(error instanceof HivemindError) || breaksDeclaration(error) || error.code === 'HIVE_LOW_SPACE') throw error
+      const reason = lacksField(error) ? 'the agent is older than 0.1.7' : printable(error.message)
+      this.#context.progress.print(`warning: only the syntax and size of the events are checked: ${reason}`)
+      this.#checkedByCluster = false
+      return []
+    }
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * Goal: commands and the client show, check and remove declared types, and changes of roles say what they mean for
+ * them. Method: a voter and a plain node.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { defineEvent } from '@hivemind/role'
+import t from 'tap'
+import * as z from 'zod'
+import { expectOk, Fleet, type RunOptions, startCommand, until } from '../support/fleet.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+const type = (line: string, given: RunOptions = {}, node = 'a') =>
+  fleet.run(node, [...line.split(' '), '--timeout', '60s'], given)
+
+function roleWith (name: string, parts: string, imports = ''): string {
+  const directory = join(fleet.directory, `role-${name}`)
+  mkdirSync(directory, { recursive: true })
+  writeFileSync(join(directory, 'index.ts'), `${imports}
+    import { defineEvent, defineKind, defineRole, inSqlite } from '@hivemind/role'
+    import * as z from 'zod'
+    const SOLD = defineEvent('shop/sold', { cents: z.int() }, { needs: 'admin' })
+    export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'one', ${parts} })`)
+  return directory
+}
+
+const { client, dataDir } = await fleet.init('a')
+await fleet.join('b', 'a')
+expectOk(await type(`role enable ${roleWith('shop', 'events: [SOLD]')}`))
+
+t.test('a declared type is listed and shown', async t => {
+  t.match((await type('event-type list')).stdout, /shop\/sold +shop +yes +admin +cents/)
+  t.match((await type('event-type show shop/sold')).stdout, /may append +admins and the shop role.*"cents"/s)
+  t.match((await type('role show shop')).stdout, /declares +shop\/sold, needs admin/)
+})
+
+t.test('a dry run gives the verdict of the append, also with a token on a plain node', async t => {
+  const tokenFor = async (permission: string) => ({
+    HIVEMIND_TOKEN: expectOk(await type(`access-token create ${permission} --permission ${permission}`)).stdout.trim()
+  })
+  for (const [node, env, cents, verdict] of [
+    ['a', {}, '"x"', { code: 2, stderr: /payload\.cents/ }],
+    ['b', {}, '1', { code: 4, stderr: /error HIVE_EVENT_FORBIDDEN.* b does not vote/ }],
+    ['b', await tokenFor('operator'), '2', { code: 4, stderr: /error HIVE_EVENT_FORBIDDEN.*operator/ }],
+    ['b', await tokenFor('admin'), '3', { code: 0, stderr: /^(?!.*only the syntax)/s }]
+  ] as const) {
+    for (const option of [' --dry-run', ''])
+      t.match(await type(`log append --type shop/sold {"cents":${cents}}${option}`, { env }, node), verdict)
+  }
+  t.same((await client.log.read({ type: 'shop/sold' })).items.map(({ payload }) => payload), [{ cents: 3 }])
+})
+
+t.test('the refused line of stdin is named', async t => {
+  for (const option of [' --dry-run', '']) {
+    const result = await type(`log append --type shop/sold -${option}`, { input: '{"cents":1}\n\n{}\n{"cents":2}\n' })
+    t.match(result, { code: 10, stderr: /HIVE_EVENT_INVALID: line 3 of stdin: payload\.cents/ })
+  }
+})
+
+t.test('lines are appended as they arrive, also after a refused one, until Ctrl-C', async t => {
+  const { child, written, ended } = startCommand(['log', 'append', '--type', 'shop/sold', '-', '--data-dir', dataDir])
+  child.stdin?.write('{}\n')
+  await until('the refusal', () => written().includes('line 1 of stdin'))
+  child.stdin?.write('{"cents":1}\n')
+  await until('the append', () => /index \d+/.test(written()))
+  child.kill('SIGINT')
+  await ended
+  t.equal(child.exitCode, 130)
+})
+
+t.test('a change of a role warns once, and so do its plan and role show', async t => {
+  const source = roleWith('audit', "consumes: { all: { events: { 'member-failed': z.unknown() }, apply () {} } }")
+  const file = join(fleet.directory, 'hivemind.yaml')
+  writeFileSync(
+    file,
+    expectOk(await type('export')).stdout.replace('roles:\n', `$&  audit: { directory: ${source} }\n`)
+  )
+  const warnings = async (line: string): Promise<number> =>
+    expectOk(await type(line)).stderr.match(/^warning: this .*use NODE_FAILED/gm)?.length ?? 0
+  for (const line of [`plan -f ${file}`, `role enable ${source} --dry-run`, `role enable ${source}`])
+    t.equal(await warnings(line), 1, line)
+  t.equal(await warnings('role update audit --dry-run'), 0)
+  t.match((await type('role show audit')).stdout, /warning +this role .*use NODE_FAILED/)
+  roleWith('audit', 'consumes: { all: { events: [SOLD], apply () {} } }')
+  t.match(expectOk(await type('role update audit')).stderr, /warning: this adds shop\/sold to the consumer all/)
+  t.equal(await warnings('role update audit --rollback --dry-run'), 1)
+  t.match((await type('role update shop --on a,b --dry-run')).stderr, /warning: this lets root on b append/)
+})
+
+t.test('an empty store cannot take over a consumer', async t => {
+  const source = roleWith('audit', 'consumes: { all: inSqlite(() => null, [SOLD], () => {}) }')
+  for (const line of ['role update audit', `role enable ${source}`])
+    t.match(await type(line), { code: 6, stderr: /gets an empty store.*initialPosition/s })
+})
+
+t.test('a varying default is refused in a new version, but not in the enabled one', async t => {
+  const withDefault = (value: string): string =>
+    roleWith('notes', `kinds: [defineKind('note', { at: z.int().default(() => ${value}) })]`)
+  const source = withDefault('Date.now()')
+  t.match(await type(`role enable ${source}`), { code: 2, stderr: /note\.at has a default that changes/ })
+  t.match(await type(`role test ${source}`), { code: 10, stdout: /note\.at has a default that changes/ })
+  expectOk(await type(`role enable ${withDefault('0')} --in-place`))
+  withDefault('Date.now()')
+  t.match(await type('role update notes --config {}'), { code: 0 })
+})
+
+t.test("an import from outside the role's folder is explained", async t => {
+  writeFileSync(join(fleet.directory, 'lib.ts'), '')
+  for (const imported of ['../lib.ts', 'pg']) {
+    const { stderr } = await type(`role enable ${roleWith('shared', '', `import '${imported}'`)}`)
+    t.match(stderr, /Only the role's own folder is packed/)
+  }
+})
+
+t.test('the client fails only the refused event, and its session goes on', async t => {
+  const SOLD = defineEvent('shop/sold', { cents: z.int() })
+  const append = async (cents: number) => await client.log.append(SOLD, { cents }, { deadlineMs: 60_000 })
+  // @ts-expect-error The type of the payload comes from the definition.
+  await t.rejects(client.log.append(SOLD, { cents: 'x' }), { code: 'HIVE_EVENT_INVALID' })
+  const results = await Promise.allSettled(Array.from({ length: 5_000 }, (_, at) => append(at === 7 ? 0.5 : at)))
+  t.same(results.flatMap(({ status }, at) => status === 'rejected' ? [at] : []), [7])
+})
+
+t.test('a declaration is removed only after its role, with a warning', async t => {
+  t.match(await type('event-type remove shop/sold'), { code: 6, stderr: /^error HIVE_EVENT_TYPE_IN_USE/ })
+  expectOk(await type('role disable shop --yes'))
+  t.match((await type('event-type show shop/sold')).stdout, /enabled +no.*consumers +audit/s)
+  t.match(await type('event-type remove shop/sold', {}, 'b'), { code: 9, stderr: /error HIVE_WRITE_DENIED/ })
+  t.match(await type('event-type remove shop/sold'), { code: 0, stderr: /lets every node and operator append/ })
+  t.match(await type('event-type show shop/sold'), { code: 5 })
+  t.match((await type('log search --object shop/sold -n 1')).stdout, /event-type-removed/)
+})
+
+t.test('17 lines of 1 MB are appended', async t => {
+  const { stdout } = expectOk(await type('log append --type big -', { input: `"${'x'.repeat(1e6)}"\n`.repeat(17) }))
+  t.equal(stdout.trimEnd().split('\n').length, 17)
+})
