@@ -1,58 +1,34 @@
-/** Books each order exactly once, into a table that has no unique key. */
+/** Books each order exactly once, into a table that has no unique key, and appends one receipt for it. */
 import { DatabaseSync } from 'node:sqlite'
-import { defineAsk, defineRole } from '@hivemind/role'
+import { defineAsk, defineEvent, defineRole, inSqlite } from '@hivemind/role'
 import { z } from 'zod'
 
-const TABLES = `
-  CREATE TABLE IF NOT EXISTS orders (id TEXT, cents INTEGER);
-  CREATE TABLE IF NOT EXISTS progress AS SELECT '' AS lineage, 0 AS fence, NULL AS position`
+const ORDERED = defineEvent('shop.ordered', { id: z.string(), cents: z.int() })
+const BOOKED = defineEvent('shop.booked', { id: z.string() }, { needs: 'role' })
 
-function transaction<Result> (file: string, work: (db: DatabaseSync) => Result): Result {
-  const db = new DatabaseSync(file, { timeout: 1_000 })
-  try {
-    db.exec(`BEGIN IMMEDIATE; ${TABLES}`)
-    const result = work(db)
-    db.exec('COMMIT')
-    return result
-  } finally {
-    db.close() // This rolls back what was not committed.
-  }
-}
+const setup = 'CREATE TABLE IF NOT EXISTS orders (id TEXT, cents INTEGER CHECK (cents > 0))'
 
 export const role = defineRole({
   name: 'ledger',
   version: '1.0.0',
   holders: 'one',
   config: z.object({ file: z.string().default('ledger.db') }),
-  select: () => null,
-  reconcile () {},
+  events: [ORDERED, BOOKED],
 
   consumes: {
-    orders: {
-      events: { 'shop.ordered': z.object({ id: z.string(), cents: z.int() }) },
-
-      resume: ({ config, lineage, fence }) => transaction(config.file, db => {
-        const row = db.prepare(`UPDATE progress SET lineage = :lineage, fence = :fence
-          WHERE lineage != :lineage OR fence <= :fence RETURNING position`).get({ lineage, fence })
-        if (row === undefined) throw new Error('a newer holder has taken over')
-        return row['position'] as string | null
-      }),
-
-      apply: (events, { config, lineage, fence }) => transaction(config.file, db => {
-        const advance = db.prepare('UPDATE progress SET position = ? WHERE lineage = ? AND fence = ?')
-        const book = db.prepare('INSERT INTO orders VALUES (?, ?)')
-        for (const { position, payload } of events) {
-          if (advance.run(position, lineage, fence).changes === 0) throw new Error('a newer holder has taken over')
-          book.run(payload.id, payload.cents)
-        }
-      })
-    }
+    orders: inSqlite(({ config }) => new DatabaseSync(config.file), [ORDERED], (event, db, context) => {
+      const { id, cents } = event.payload
+      db.prepare('INSERT INTO orders VALUES (?, ?)').run(id, cents)
+      context.append(BOOKED, { id }, { after: event })
+    }, { setup })
   },
 
   asks: {
-    total: defineAsk(z.object({}), (_input, { config }) => transaction(config.file, db =>
-      db.prepare('SELECT count(*) AS orders, total(cents) AS cents FROM orders').get()
-    ), { reads: true, needs: 'viewer' })
+    total: defineAsk(z.object({}), (_input, { config }) => {
+      using db = new DatabaseSync(config.file)
+      db.exec(setup)
+      return db.prepare('SELECT count(*) AS orders, total(cents) AS cents FROM orders').get()
+    }, { needs: 'viewer' })
   },
   commands: { total: { about: 'Show the total of all orders.', format: 'fields' } },
   samples: [{ state: {}, events: [{ type: 'shop.ordered', payload: { id: 'test', cents: 100 } }] }]

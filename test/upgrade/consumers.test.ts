@@ -1,11 +1,13 @@
 /**
- * Goal: no role with consumers is enabled while a member runs 0.1.5. Method: that release leads a real cluster, and the
- * role is sent through either member, also with a copy of today's SDK.
+ * Goal: no role with consumers is enabled while a member runs 0.1.5, and none with declared types while one runs 0.1.6.
+ * Method: that release leads a real cluster, and the role is sent through either member, also with a copy of today's
+ * SDK.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { Ledger, order, stopAgent, typeAt } from '../consumers/ledger.ts'
+import { Recorder } from '../consumers/recorder.ts'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { oldRelease, RELEASES } from '../support/old-release.ts'
 
@@ -36,4 +38,30 @@ t.test('consumers are refused through every member, until the last one has left 
   expectOk(await enableAt('b'))
   await order(fleet, 'b', 1)
   t.same(await ledger.through(1), [1])
+})
+
+t.test('declared types and stores wait for the last member of 0.1.6, whose roles run unchanged', { skip }, async t => {
+  const { hivemind = '' } = oldRelease(RELEASES['0.1.6']) ?? {}
+  const fleet = new Fleet({}, name => name === 'a' ? { hivemind } : {})
+  t.teardown(async () => await fleet.stop())
+  await fleet.voters(2)
+  const ledger = new Ledger(fleet.directory, 'ledger')
+  expectOk(await typeAt(fleet, 'b', `role enable ${ledger.source}`))
+  await order(fleet, 'a', 1)
+  const recorder = new Recorder(fleet, 'recorder', { events: '[USED, ...NODES]', definition: 'events: [USED]' })
+  const enableAt = (node: string) => typeAt(fleet, node, `role enable ${recorder.source}`)
+  t.match((await enableAt('b')).stderr, /HIVE_UPGRADE_PENDING.*defineEvent/)
+  t.match((await enableAt('a')).stderr, /HIVE_ROLE_LOAD.*defineEvent/)
+  writeFileSync(recorder.source, readFileSync(recorder.source, 'utf8').replace('@hivemind/role', SDK))
+  t.match((await enableAt('a')).stderr, /HIVE_ROLE_ENDED.*invalid message/)
+
+  await stopAgent(fleet, 'a')
+  await fleet.start('a')
+  await until('the new version of a', async () =>
+    (await fleet.agent('b').client.call('member-list')).items.every(({ version }) => version !== '0.1.6'))
+  expectOk(await enableAt('b'))
+  await fleet.join('c', 'b')
+  t.strictSame((await recorder.through('c')).match(/joined \w/g), ['joined c'], 'earlier entries yield no events')
+  await order(fleet, 'b', 2)
+  t.same(await ledger.through(2), [1, 2])
 })

@@ -65,3 +65,21 @@ t.test('events whose sender has given up are not appended later', async t => {
   t.equal(cluster.outcome(late), 'HIVE_TIMEOUT')
   t.equal(eventCount(cluster), WINDOW)
 })
+
+t.test('an event that follows a declaration is checked against it, although that is not applied yet', async t => {
+  const cluster = new Writers('abc', '0.1.7')
+  const enable = (role: string, more = {}) => cluster.send('a', [draft('role-enabled', {
+    role, version: '1.0.0', source: { type: 'path', at: '/r' }, holders: 0, members: [], performs: [], requires: [],
+    bootstrapRequires: [], degraded: 'stop', watches: { members: false, resources: [] }, config: {}, from: 0,
+    proposes: { events: ['tick'], resources: [], keys: [] }, ...more
+  }, {}, 0)])
+  const other = enable('other')
+  cluster.run(3)
+  const fact = { type: 'event-appended', body: { event: 'tick', payload: {} } }
+  const ofRole = draft('role-wrote', { role: 'other', member: 'm', fence: cluster.outcome(other), fact }, {}, 0)
+  enable('clock', { events: { declares: [{ type: 'tick', schema: { type: 'object' }, needs: 'admin' }], imports: [] } })
+  const racing = [cluster.send('m', [ofRole]), cluster.send('m', events(1, {})), cluster.send('b', events(1, {}))]
+  cluster.deliverRequests()
+  cluster.run(3)
+  t.strictSame(racing.map(id => cluster.outcome(id)), Array(3).fill('HIVE_EVENT_FORBIDDEN'))
+})

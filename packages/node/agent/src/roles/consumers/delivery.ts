@@ -191,7 +191,7 @@ export class Delivery {
   #reportRewind (text: string | null): void {
     if (text === null) return
     this.#rewind = { text, untilMs: this.#options.nowMs() + REWIND_SHOWN_MS }
-    this.#options.warn(`${text}, so the events since then are delivered again, including any that were skipped`)
+    this.#options.warn(`${text}, so the events since then are delivered again, perhaps also skipped ones`)
   }
 
   /** Without events, no commit would notice that the store was replaced by an older copy. */

@@ -1,0 +1,127 @@
+/** Goal: a declared type has one owner, only gets wider, and keeps wrong authors and payloads out of the log. */
+import { type EventAuthor, wallMs } from '@hivemind/base'
+import t from 'tap'
+import {
+  type Control, checkWriter, type EventTypeSpec, exportState, importState, mayHold, precheck, type Role
+} from '../../src/index.ts'
+import { apply, claimOf, draftOf, enabling } from '../fixtures/entries.ts'
+import { a, b, declare, eventCluster, loadBy } from '../fixtures/event-cluster.ts'
+
+const load = (properties = {}, more = {}): EventTypeSpec =>
+  ({ type: 'load', schema: { type: 'object', properties, ...more } })
+const errorFor = (control: Control, body: object, writer = a, type = 'event-appended') =>
+  checkWriter(control, writer, draftOf(type, { event: 'load', payload: {}, ...body }), wallMs(0))
+
+t.test('a wrong payload is refused by its field, and unknown fields and types are accepted', async t => {
+  const control = eventCluster()
+  declare(control, 'web', [load({ cpu: { type: 'integer' } }, { required: ['cpu'] })])
+  t.equal(errorFor(control, { payload: { cpu: '1' } })?.message, 'payload.cpu of load is "1", expected a whole number')
+  t.equal(errorFor(control, loadBy(control, 'web'), a, 'role-wrote')?.code, 'HIVE_EVENT_INVALID')
+  t.equal(errorFor(control, { payload: { cpu: 1, more: null } }, b), null)
+  t.equal(errorFor(control, { event: 'other', payload: 5 }, b), null)
+})
+
+const AUTHORS: ReadonlyArray<[EventAuthor | undefined, string]> = [
+  [undefined, 'admin operator unstated member owner listing wildcard'],
+  ['operator', 'admin operator owner'], ['admin', 'admin owner'], ['role', 'owner listing']
+]
+
+t.test('each restriction admits only its authors, whatever members may write', async t => {
+  for (const [needs, expected] of AUTHORS) {
+    for (const value of ['own', 'all']) {
+      const control = eventCluster()
+      t.equal(apply(control, 'setting-changed', { key: 'members.write', value }).error, null)
+      declare(control, 'owner', [{ ...load(), needs }])
+      declare(control, 'listing', [])
+      declare(control, 'wildcard', [], { proposes: { events: ['*'], resources: [], keys: [] } })
+      const ofRole = (role: string) => errorFor(control, loadBy(control, role), a, 'role-wrote')
+      const errors = {
+        admin: errorFor(control, { permission: 'admin' }), operator: errorFor(control, { permission: 'operator' }),
+        unstated: errorFor(control, {}), member: errorFor(control, { permission: 'admin' }, b),
+        owner: ofRole('owner'), listing: ofRole('listing'), wildcard: ofRole('wildcard')
+      }
+      t.equal(Object.entries(errors).flatMap(([who, error]) => error ? [] : who).join(' '), expected)
+    }
+  }
+})
+
+t.test('the elected owner of an admin-only type gets to a plain node only if an admin chooses that', async t => {
+  const control = eventCluster()
+  for (const members of [[], [b]]) {
+    declare(control, 'web', [{ ...load(), needs: 'admin' }], { holders: 1, members })
+    t.equal(mayHold(control, control.roles.get('web') as Role, b), members.length > 0)
+  }
+})
+
+t.test('a new version must accept what the previous one did', async t => {
+  const [int, text] = [{ type: 'integer' }, { type: 'string' }]
+  for (const [before, after, flaw] of [
+    [int, { type: 'number' }], [{ ...int, maximum: 5 }, int], [{ ...text, enum: ['a'] }, { ...text, enum: ['a', 'b'] }],
+    [{ type: 'object' }, { type: 'object', properties: { y: int } }],
+    [{ type: 'object' }, { type: 'object', properties: { y: int }, required: ['y'] }, '.y becomes required'],
+    [{ type: 'number' }, int, ' changes from number to integer'], [int, { ...int, minimum: 0 }, ' gets a minimum of 0'],
+    [{ ...text, maxLength: 9 }, { ...text, maxLength: 8 }, ' gets a maxLength of 8'],
+    [text, { ...text, enum: ['a'] }, ' accepts only certain values'],
+    [{ ...text, enum: ['a', 'b'] }, { ...text, enum: ['a'] }, ' no longer accepts "b"'],
+    [{ type: 'array' }, { type: 'array', items: int }, ' restricts its items'],
+    [{ type: 'array', items: text }, { type: 'array', items: int }, '[] changes from string to integer']
+  ]) {
+    const control = eventCluster()
+    declare(control, 'web', [load({ x: before })])
+    t.equal(declare(control, 'web', [load({ x: after })]).error?.message.split('payload.x')[1], flaw)
+  }
+})
+
+t.test('a rollback keeps the wider schema, and a dropped field keeps its type', async t => {
+  const control = eventCluster()
+  for (const type of ['integer', 'number', 'integer'])
+    t.equal(declare(control, 'web', [load({ x: { type } })]).error, null)
+  t.equal(errorFor(control, { payload: { x: 0.5 } }), null)
+  t.equal(declare(control, 'web', [load()]).error, null)
+  t.equal(declare(control, 'web', [load({ x: { type: 'string' } })]).error?.code, 'HIVE_EVENT_TYPE_NARROWED')
+})
+
+t.test('a restriction counts from the entry that has last made it stricter', async t => {
+  const control = eventCluster()
+  const first = control.appliedIndex
+  const since = (['operator', 'operator', 'admin', 'operator', 'role'] as const).map(needs => {
+    declare(control, 'web', [{ ...load(), needs }])
+    return Number(control.eventTypes.get('load')?.restriction?.sinceIndex) - first
+  })
+  t.strictSame(since, [1, 1, 3, 3, 5])
+})
+
+t.test('an aborted update brings the restriction back', async t => {
+  const control = eventCluster()
+  declare(control, 'web', [{ ...load(), needs: 'admin' }])
+  apply(
+    control,
+    'role-update-begun',
+    enabling('web', { holders: 0, from: 1, events: { declares: [load()], imports: [] } })
+  )
+  t.equal(errorFor(control, {}, b), null)
+  apply(control, 'role-update-decided', { role: 'web', revision: 2, go: false })
+  t.equal(errorFor(control, {}, b)?.code, 'HIVE_EVENT_FORBIDDEN')
+})
+
+t.test('a declaration outlasts its role and a snapshot, until an admin removes it', async t => {
+  const before = eventCluster()
+  declare(before, 'web', [{ ...load(), needs: 'admin' }])
+  t.equal(apply(before, 'event-type-removed', { type: 'load' }).error?.code, 'HIVE_EVENT_TYPE_IN_USE')
+  apply(before, 'role-disabled', { role: 'web', from: 1 })
+  const control = importState(exportState(before)) as Control
+  t.equal(errorFor(control, {}, b)?.code, 'HIVE_EVENT_FORBIDDEN')
+  t.equal(declare(control, 'other', [load()]).error?.code, 'HIVE_EVENT_TYPE_TAKEN')
+  apply(control, 'event-type-removed', { type: 'load' })
+  t.equal(declare(control, 'other', [load()]).error, null)
+})
+
+t.test('the leader refuses the name of an entry, and any declaration beside an earlier release', async t => {
+  const declaring = (type: string) =>
+    draftOf('role-enabled', enabling('web', { events: { declares: [{ ...load(), type }], imports: [] } }))
+  t.match(precheck(eventCluster(), declaring('token-created'))?.message, /cluster's own entries/)
+  t.equal(
+    precheck(eventCluster({ ...claimOf('b'), version: '0.1.6' }), declaring('load'))?.code,
+    'HIVE_UPGRADE_PENDING'
+  )
+})

@@ -1,0 +1,59 @@
+/** Goal: numbered events take effect once and in order, however their entries are lost, delayed or repeated. */
+import { BEFORE_FIRST, type Numbering, type Ordinal } from '@hivemind/base'
+import fc from 'fast-check'
+import t from 'tap'
+import { type Control, exportState, importState } from '../../src/index.ts'
+import { apply } from '../fixtures/entries.ts'
+import { a, b, declare, eventCluster, loadBy } from '../fixtures/event-cluster.ts'
+
+function withRole (control = eventCluster()): Control {
+  declare(control, 'web', [], { consumes: [{ name: 'orders', events: ['sold'], from: 'now', resumes: false }] })
+  return control
+}
+
+function append (control: Control, once: Numbering, member = a): string {
+  const { error, repeats } = apply(control, 'role-wrote', loadBy(control, 'web', member, once))
+  return error?.code ?? (repeats === null ? 'appended' : 'repeated')
+}
+
+const ORDINALS: readonly Ordinal[] = [
+  [1, 1],
+  [1, 2],
+  [3, 1],
+  [4, 1],
+  [4, 2]
+]
+const FOLLOW_UPS = ORDINALS.map((ordinal, at) => ({
+  consumer: 'orders',
+  ordinal,
+  after: ORDINALS[at - 1] ?? BEFORE_FIRST
+}))
+const REPORTS = [1, 2, 3, 4].map(sequence => ({ sequence }))
+
+t.test('any earlier attempts, followed by a whole one, append each event once', async t => {
+  for (const series of [FOLLOW_UPS, REPORTS]) {
+    t.doesNotThrow(() => fc.assert(fc.property(fc.array(fc.constantFrom<Numbering>(...series)), attempts => {
+      const control = withRole()
+      const appended = [...attempts, ...series].filter(once => append(control, once) === 'appended')
+      return JSON.stringify(appended) === JSON.stringify(series) && control.eventCount === series.length
+    }), { seed: 1 }))
+  }
+})
+
+t.test('each node has its own mark, which outlives the role and a snapshot, but not the node', async t => {
+  const before = withRole()
+  t.strictSame([a, b].map(member => append(before, { sequence: 1 }, member)), ['appended', 'appended'])
+  apply(before, 'role-disabled', { role: 'web', from: 1 })
+  const control = withRole(importState(exportState(before)) as Control)
+  t.strictSame([1, 3, 2].map(sequence => append(control, { sequence }, b)), ['repeated', 'HIVE_EVENT_GAP', 'appended'])
+  apply(control, 'member-removed', { member: b })
+  t.strictSame([...control.marks.keys()], ['web/a/load'])
+})
+
+t.test('a holder can neither invent series nor put a mark into the future', async t => {
+  const control = withRole()
+  t.equal(append(control, { consumer: 'other', ordinal: [1, 1], after: BEFORE_FIRST }), 'HIVE_CONSUMER_UNKNOWN')
+  t.equal(append(control, { consumer: 'orders', ordinal: [99, 1], after: BEFORE_FIRST }), 'HIVE_CONSUMER_POSITION')
+  declare(control, 'web', [], { proposes: { events: ['*'], resources: [], keys: [] } })
+  t.equal(append(control, { sequence: 1 }), 'HIVE_ROLE_UNDECLARED')
+})

@@ -1,0 +1,114 @@
+/**
+ * Goal: a chain of two roles takes each event once, although a store goes back or the cluster is restored, and a
+ * consumer sees each change of the nodes. Method: real agents, and roles that record into SQLite.
+ */
+import { copyFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { typeAt } from './ledger.ts'
+import { problemOf, Recorder } from './recorder.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+const type = async (line: string, node = 'a') => expectOk(await typeAt(fleet, node, line))
+const use = (name: string, node = 'a') => fleet.agent(node).client.log.append({ type: 'used', payload: { name } })
+const outage = join(fleet.directory, 'outage')
+
+const inventory = new Recorder(fleet, 'inventory', { events: 'NODES' })
+const mailer = new Recorder(fleet, 'mailer', { events: '[BILLED]' })
+const billing = new Recorder(fleet, 'billing', {
+  events: '[USED]',
+  handler: `context.append(BILLED, event.payload, { after: event })
+    if (event.payload.name === 'bad' || process.getBuiltinModule('fs').existsSync('${outage}')) throw new Error('no')`,
+  definition: `events: [USED, BILLED], asks: {
+    report: sdk.defineAsk(z.object({ sequence: z.int() }), async (options, { append, lastSequence }) => {
+      const both = await Promise.all([1, 2].map(() => append(USED, { name: 'r' + options.sequence }, options)))
+      return [...both.map(one => one.repeated), await lastSequence(USED)].join()
+    }, { needs: 'admin' })
+  }`
+})
+
+/** @returns a function that puts the present store back */
+function saveStore (): () => void {
+  copyFileSync(billing.file, `${billing.file}.old`)
+  return () => renameSync(`${billing.file}.old`, billing.file)
+}
+
+await fleet.init('a')
+for (const { source } of [inventory, billing, mailer]) await type(`role enable ${source} --on a`)
+
+t.test('a store that goes back while idle gets its events again, and no follow-up is repeated', async t => {
+  await use('1')
+  await billing.through('1')
+  const goBack = saveStore()
+  await use('2')
+  await billing.through('2')
+  goBack()
+  t.match((await problemOf(fleet, 'a', 'consumer-rewound', 'billing')).cause, /skipped: its store went back from entry/)
+  t.equal(await billing.through('2'), 'used 1, used 2')
+  await use('3')
+  t.equal(await mailer.through('3'), 'billed 1, billed 2, billed 3')
+})
+
+t.test('a skip passes only its event, also in a replay', async t => {
+  await billing.through('3')
+  const goBack = saveStore()
+  await use('4')
+  const { index } = await use('bad')
+  await use('5')
+  await problemOf(fleet, 'a', 'consumer-failing', 'billing')
+  t.match((await type('role seek billing all --to next')).stdout, `from entry ${index + 1}`)
+  await billing.through('5')
+  goBack()
+  t.equal(await billing.through('5'), 'used 1, used 2, used 3, used 4, used 5')
+  t.equal(await mailer.through('5'), 'billed 1, billed 2, billed 3, billed 4, billed 5')
+})
+
+t.test('a numbered event takes effect once, and its result says which attempt that was', async t => {
+  const report = (sequence: number) => typeAt(fleet, 'a', `role ask billing report {"sequence":${sequence}}`)
+  t.match((await report(1)).stdout, 'false,true,1')
+  await type('role restart billing')
+  t.match((await report(1)).stdout, 'true,true,1')
+  t.match((await report(3)).stderr, 'sequence number 3, expected 2')
+  t.match((await report(2)).stdout, 'false,true,2')
+  t.match(await billing.through('r2'), /5, used r1, used r2$/)
+})
+
+t.test('a consumer sees nodes join, fail, return, be replaced and leave', async t => {
+  await fleet.join('b', 'a')
+  await fleet.kill('b')
+  await inventory.through('failed b')
+  await fleet.start('b')
+  await inventory.through('returned b')
+  await fleet.kill('b')
+  await inventory.through('failed b')
+  rmSync(fleet.agent('b').dataDir, { recursive: true })
+  await fleet.join('b', 'a', ['--replace', 'b'])
+  await inventory.through('joined b')
+  await type('leave --yes', 'b')
+  const seen = (await inventory.through('left b')).replaceAll('node:', '')
+  t.equal(seen, 'joined a, joined b, failed b, returned b, failed b, left b, joined b, left b')
+})
+
+t.test('a consumer stops if a restore has kept its position but lost its follow-up', async t => {
+  const backup = join(fleet.directory, 'cluster.hivebak')
+  writeFileSync(outage, '')
+  await use('6')
+  await type(`backup save ${backup}`)
+  rmSync(outage)
+  await billing.through('6')
+  await fleet.kill('a')
+  const { address } = await fleet.addAgent('n')
+  expectOk(await fleet.run('n', ['backup', 'restore', backup, '--name', 'n', '--listen', address]))
+  await fleet.start('n')
+  await until('a leader', async () => (await fleet.agent('n').client.status()).leader)
+  for (const role of ['inventory', 'billing']) await type(`node add n --role ${role}`, 'n')
+
+  await type('role seek inventory all --to stored', 'n')
+  t.match(await inventory.through('joined n'), /left b, node:left a, node:joined n$/)
+  t.match(await typeAt(fleet, 'n', 'role seek billing all --to stored'), { code: 10, stdout: 'not all in this log' })
+  await use('7', 'n')
+  await type('role seek billing all --to next', 'n')
+  t.match(await billing.through('7'), /r2, used 6, used 7$/)
+})
