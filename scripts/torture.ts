@@ -77,7 +77,8 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
                 Its --planted takes all, 1 for an expired certificate, or 2 for the lost usage of a removed proxy
   --consumers   instead: roles apply events to PostgreSQL and run tasks for --minutes (default 15). Its --faults are
 ${wrapped(CONSUMER_FAULTS)}.
-                Its --planted takes all, 1 for an early checkpoint, or 2 and 3 for ignored fences
+                Its --planted takes all, 1 for an early checkpoint, 2 and 3 for ignored fences,
+                4 for a missing high-water mark, or 5 for a store that does not check its previous position
   --short       only the first weeks of the calendar, or each fault of --consumers once
   --entries N   instead: fill three voters with N entries of 256 bytes, compact, and add a voter
   --tasks N     instead: run a queue of N tasks while the leader and targets are killed about 100 times

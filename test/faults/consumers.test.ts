@@ -1,6 +1,6 @@
 /**
- * Goal: consumers miss no event, one with `resume` books none twice, and tasks run in order, whatever fails. Method:
- * one round of `npm run torture -- --consumers`.
+ * Goal: consumers miss no event, one with `resume` books none twice, tasks run in order, and the three examples keep
+ * their promises, whatever fails. Method: one round of `npm run torture -- --consumers`.
  */
 import t from 'tap'
 import { CONSUMER_FAULTS } from '../../scripts/torture/consumers/faults.ts'

@@ -14,11 +14,12 @@ export interface HeldStatement {
   readonly drop: () => void
 }
 
-interface Trap { readonly words: string, held: HeldStatement | null }
+interface Trap { readonly words: string, readonly user: string, held: HeldStatement | null }
 
 export class DatabaseProxy {
-  readonly #server = createServer({ noDelay: true }, client => this.#forward(client))
+  readonly #server = createServer({ noDelay: true }, client => void this.#forward(client))
   readonly #traps = new Set<Trap>()
+  #delay: Promise<unknown> = Promise.resolve()
 
   async listen (host: string): Promise<void> {
     await once(this.#server.listen(PORT, host), 'listening')
@@ -26,22 +27,35 @@ export class DatabaseProxy {
 
   close (): void { this.#server.close() }
 
-  /** Hold back the next statement with these words. */
-  async hold (words: string): Promise<HeldStatement> {
-    const trap: Trap = { words, held: null }
+  /** New connections reach the database only when this work has ended. */
+  async delayConnections (work: () => Promise<unknown>): Promise<void> {
+    const working = work()
+    this.#delay = Promise.allSettled([working])
+    await working
+  }
+
+  /** Hold back the next statement of a user with these words. */
+  async hold (words: string, user = 'postgres'): Promise<HeldStatement> {
+    const trap: Trap = { words, user, held: null }
     this.#traps.add(trap)
     return await until(`a statement with ${words}`, () => trap.held).finally(() => this.#traps.delete(trap))
   }
 
-  #forward (client: Socket): void {
+  async #forward (client: Socket): Promise<void> {
+    client.on('error', () => {}) // Each error is followed by `close`.
+    await this.#delay
+    if (client.destroyed) return
     const database = connect({ host: '127.0.0.1', port: PORT, noDelay: true })
     let withheld: Buffer[] | null = null
-    for (const socket of [client, database]) socket.on('error', () => {}) // Each error is followed by `close`.
+    let startup: Buffer | undefined
+    database.on('error', () => {})
     database.on('close', () => client.destroy()).pipe(client)
     client.on('close', () => { if (withheld === null) database.destroy() })
     client.on('data', (chunk: Buffer) => {
       if (withheld !== null) return void withheld.push(chunk)
-      const trap = [...this.#traps].find(({ words, held }) => held === null && chunk.includes(words))
+      startup ??= chunk
+      const trap = [...this.#traps].find(({ words, user, held }) =>
+        held === null && chunk.includes(words) && startup?.includes(`user\0${user}\0`))
       if (trap === undefined) return void database.write(chunk)
       const chunks = [chunk]
       withheld = chunks

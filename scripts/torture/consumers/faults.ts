@@ -1,17 +1,10 @@
 /** The faults of the run. Each lasts until its effect is seen, is then ended, and says what it has done. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { draw, type RandomSource } from '@hivemind/base'
+import { draw } from '@hivemind/base'
 import { until } from '../../../test/support/until.ts'
-import type { HeldStatement } from './database-proxy.ts'
-import { CONSUMING_ROLES, LOOPBACK, NODES, type Site } from './site.ts'
-import type { Workload } from './workload.ts'
-
-export interface Stage { readonly site: Site, readonly workload: Workload, readonly chance: RandomSource }
-
-/** @returns null if it has missed its moment, and must be tried again */
-type Fault = (stage: Stage) => Promise<string | null>
-/** Takes a node away while something is awaited. */
-type Outage = (site: Site, node: string, meanwhile: () => Promise<unknown>) => Promise<void>
+import { EXAMPLE_FAULTS } from './examples/faults.ts'
+import { CONSUMING_ROLES, LOOPBACK, NODES } from './site.ts'
+import { type Fault, killed, move, type Outage, othersThan, pick, senderOf, successorOf } from './stage.ts'
 
 const ELECTED_ROLES = ['ledger', 'mailer'] as const
 const BOOKING = 'select book('
@@ -20,25 +13,10 @@ const MAILING = "select deliver('mailer'"
 const SLOW_APPLY_MS = 7_000
 const TILL_EVENTS = 200
 
-function pick<Item> (chance: RandomSource, items: readonly Item[]): Item {
-  return items[draw(chance, items.length)] as Item
-}
-
-const othersThan = (node: string): string[] => NODES.filter(other => other !== node)
-
-const senderOf = ({ network }: Site, { senderIp }: HeldStatement): string =>
-  NODES.find(node => network.ip(node) === senderIp) ?? senderIp
-
 function signalAll (pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) {
     try { process.kill(pid, signal) } catch { /* It has ended since it was listed. */ }
   }
-}
-
-const killed: Outage = async ({ fleet }, node, meanwhile) => {
-  await fleet.kill(node)
-  await meanwhile()
-  await fleet.start(node)
 }
 
 /** The roles and their watchdogs are frozen too, as in a suspended machine. */
@@ -52,14 +30,6 @@ const cutOff: Outage = async ({ network }, node, meanwhile) => {
   network.cut(othersThan(node).flatMap(other => [[node, other], [other, node]] as const))
   await meanwhile().finally(() => network.cut([]))
 }
-
-/** Wait until a role works on another node. */
-const successorOf = (site: Site, role: string, node: string): Promise<string> =>
-  until(`a successor of ${node} for ${role}`, async () => {
-    await pause(200)
-    for (const other of othersThan(node)) if ((await site.role(role, other)).here?.state === 'ready') return other
-    return null
-  })
 
 const ofHolder = (outage: Outage): Fault => async ({ site, chance }) => {
   const role = pick(chance, ELECTED_ROLES)
@@ -76,11 +46,6 @@ const ofLeader = (outage: Outage): Fault => async ({ site, chance }) => {
     await pause(draw(chance, 3_000))
   })
   return name
-}
-
-/** An election or a node that has only just returned may refuse the move, so it is asked for until it holds. */
-async function move (site: Site, name: string, to: string): Promise<void> {
-  await until(`${name} to move to ${to}`, () => site.client(to).call('role-move', { params: { name }, body: { to } }))
 }
 
 const moveRole: Fault = async ({ site, chance }) => {
@@ -172,7 +137,8 @@ export const FAULT_BY_NAME = {
   'answer-lost': loseAnswer,
   'booking-late': delayBooking,
   'apply-killed': killDuringApply,
-  'entries-refused': refuseEntries
+  'entries-refused': refuseEntries,
+  ...EXAMPLE_FAULTS
 } as const
 
 export type ConsumerFault = keyof typeof FAULT_BY_NAME

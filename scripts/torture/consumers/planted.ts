@@ -16,8 +16,17 @@ export const CONSUMER_BUGS: readonly Trial[] = [{
   becomes: "if (valid !== fence && entry.type !== 'event-appended') {",
   prepare: runWith('entries-refused'), finding: /^VIOLATION .* of a deposed holder/
 }, {
-  id: 'role-consumer-fence-ignored', bug: 'all holders show their store the same fence',
+  id: 'role-consumer-fence-ignored', bug: 'all holders show a hand-written store the same fence',
   file: 'runner/consumers.ts', text: 'await context.confirm()',
-  becomes: 'context = { ...context, fence: 1 }\n    await context.confirm()',
+  becomes: "if (!consumer.recheck) Object.defineProperty(context, 'fence', { value: 1 })\n    await context.confirm()",
   prepare: runWith('booking-late'), finding: /^VIOLATION .* ledger got event \d+ twice/
+}, {
+  id: 'control-high-water-mark-missing', bug: 'the log keeps no high-water mark for follow-ups',
+  file: 'events/high-water-marks.ts', text: 'if (once === undefined || ',
+  becomes: "if (once === undefined || 'consumer' in once || ",
+  prepare: runWith('link-lost'), finding: /^VIOLATION .* repeated invoice /
+}, {
+  id: 'role-previous-position-unchecked', bug: 'a store commits without checking its previous position',
+  file: 'consumers/store.ts', text: 'row.position !== previous', becomes: 'row.position === ""',
+  prepare: runWith('database-rewound'), finding: /^VIOLATION .* missing charge /
 }]

@@ -14,8 +14,11 @@ import { networkUnavailable } from '../../../test/support/host-network.ts'
 import { until } from '../../../test/support/until.ts'
 import { postgresUnavailable } from '../../../test/traffic/postgres.ts'
 import { type TaskRun, taskOrderErrors } from './checker.ts'
-import { type ConsumerFault, FAULT_BY_NAME, type Stage } from './faults.ts'
+import { auditBooks, auditMeters, auditNodes } from './examples/audit.ts'
+import { Deployment, EXAMPLES } from './examples/deployment.ts'
+import { type ConsumerFault, FAULT_BY_NAME } from './faults.ts'
 import { CONSUMERS, CONSUMING_ROLES, NODES, Site } from './site.ts'
+import type { Stage } from './stage.ts'
 import { Workload } from './workload.ts'
 
 export interface ConsumerPlan {
@@ -29,6 +32,7 @@ type Say = (line: string) => void
 
 /** A fault that misses its moment so often in a row fails the run. */
 const ATTEMPTS_MAX = 15
+const LATE_JOIN: ConsumerFault = 'node-joined-late'
 const POLL_MS = 200
 /** Nothing waits for the tasks between faults, so their queue may be long in the end. */
 const QUEUE_MS = 600_000
@@ -54,7 +58,9 @@ class ConsumerRun {
     await this.#settle()
     while (faults.some(fault => !this.#seen.has(fault)) || performance.now() < startMs + minutes * 60_000) {
       if (round.length === 0) round.push(...faults)
-      for (const fault of round.splice(draw(this.#stage.chance, round.length), 1)) {
+      // The first late join comes last in its round, or it would only wait for a compaction.
+      const postponed = round.length > 1 && round.at(-1) === LATE_JOIN && !this.#seen.has(LATE_JOIN) ? 1 : 0
+      for (const fault of round.splice(draw(this.#stage.chance, round.length - postponed), 1)) {
         const summary = await this.#inject(fault)
         this.#seen.set(fault, (this.#seen.get(fault) ?? 0) + 1)
         this.#say(`${((performance.now() - startMs) / 1_000).toFixed(0).padStart(4)} s  ${fault}: ${summary}`)
@@ -81,6 +87,7 @@ class ConsumerRun {
       if (task !== undefined) throw new Error(`${task.id} is ${task.state} ${task.waitsFor}`)
       return true
     }, QUEUE_MS)
+    await auditMeters(this.#stage)
     await this.#settle()
     const ran = new Set((await this.#taskRuns()).map(({ number }) => number)).size
     if (ran === 0 || ran < workload.acceptedTasks) throw new Error(`${ran} of ${workload.acceptedTasks} tasks ran`)
@@ -89,10 +96,11 @@ class ConsumerRun {
   }
 
   report (): void {
-    const { expected, answers, acceptedTasks, readIndex } = this.#stage.workload
+    const { expected, answers, acceptedTasks, readIndex, laws } = this.#stage.workload
     this.#say(`faults: ${[...this.#seen].map(([fault, count]) => `${count} ${fault}`).join(', ')}`)
     this.#say(`compactions: ${[...this.#logStarts].map(([node, { size }]) => `${size} on ${node}`).join(', ')}`)
     this.#say(`${readIndex} entries, ${expected.indexes.size} events, ${answers.acknowledged.size} acknowledged to clients, ${expected.refused.size} refused in the log, ${acceptedTasks} tasks`)
+    this.#say(`examples: ${laws.charges.length} usage events, ${laws.invoices.length} invoices, ${laws.history.length} events about nodes, ${laws.users.length} users`)
   }
 
   async #inject (fault: ConsumerFault): Promise<string> {
@@ -107,7 +115,7 @@ class ConsumerRun {
   /** Wait until all consumers have the events that are in the log now, and check them. */
   async #settle (): Promise<void> {
     const { workload } = this.#stage
-    await this.#readLog()
+    await workload.readLeadersLog()
     const index = [...workload.expected.indexes.values()].at(-1) ?? 1
     try {
       await until(`all consumers to reach entry ${index}`, async () => {
@@ -118,6 +126,8 @@ class ConsumerRun {
       // A consumer that does not catch up may have made a mistake before, which says more than the timeout.
       await this.#check()
     }
+    await auditBooks(this.#stage)
+    await auditNodes(this.#stage)
     await this.#noteCompactions()
   }
 
@@ -125,7 +135,7 @@ class ConsumerRun {
     const { site, workload } = this.#stage
     const deliveries = await site.query<{ consumer: string, numbers: number[] }>(
       'select consumer, json_agg(number order by id) as numbers from deliveries group by consumer')
-    await this.#readLog() // After the query, so that it has every event that was delivered.
+    await workload.readLeadersLog() // After the query, so that it has every event that was delivered.
     for (const { consumer, numbers } of deliveries) {
       const promise = consumer === 'ledger' ? 'exactly once' : 'at least once'
       throwFirst(workload.expected.deliveryErrors(consumer, numbers, promise))
@@ -135,14 +145,6 @@ class ConsumerRun {
 
   #taskRuns (): Promise<TaskRun[]> {
     return this.#stage.site.query<TaskRun>('select fence, number from task_runs order by id')
-  }
-
-  async #readLog (): Promise<void> {
-    const { site, workload } = this.#stage
-    await until('the log', async () => {
-      await workload.readLog((await site.fleet.leader()).client)
-      return true
-    })
   }
 
   async #noteCompactions (): Promise<void> {
@@ -162,9 +164,10 @@ function throwFirst ([violation]: readonly string[]): void {
 /** @returns a folder with the log of each agent, and the state of its roles */
 async function keepEvidence (site: Site): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'hivemind-consumers-'))
+  const names = [...CONSUMING_ROLES, ...EXAMPLES.flatMap(({ elected, onEveryNode }) => [elected, onEveryNode])]
   for (const { name, dataDir } of site.fleet.agents.values()) {
     copyFileSync(join(dataDir, 'agent.log'), join(folder, `${name}.log`))
-    const roles = await Promise.all(CONSUMING_ROLES.map(role => site.role(role, name).catch(String)))
+    const roles = await Promise.all(names.map(role => site.role(role, name).catch(String)))
     writeFileSync(join(folder, `${name}-roles.json`), JSON.stringify(roles, null, 2))
   }
   return folder
@@ -177,13 +180,15 @@ export async function tortureConsumers (say: Say, plan: ConsumerPlan): Promise<r
   const cleanup = new Cleanup()
   const site = new Site(cleanup)
   const workload = new Workload(site)
-  const run = new ConsumerRun(say, { site, workload, chance: { prng: prng(plan.seed) } })
+  const examples = new Deployment(site)
+  const run = new ConsumerRun(say, { site, examples, workload, chance: { prng: prng(plan.seed) } })
   try {
     await site.start()
-    workload.start()
+    await examples.start()
+    await workload.start(examples)
     await run.injectFaults(plan)
     await run.finish()
-    say(`seed ${plan.seed}: no violation by ${CONSUMERS.length} consumers`)
+    say(`seed ${plan.seed}: no violation by ${CONSUMERS.length} consumers and ${EXAMPLES.length} examples`)
     return []
   } catch (error) {
     const violation = error instanceof Error ? error.message : String(error)

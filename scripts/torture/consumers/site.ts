@@ -16,6 +16,8 @@ import { DatabaseProxy } from './database-proxy.ts'
 import { Session } from './roles/store.ts'
 
 export const NODES = ['a', 'b', 'c'] as const
+/** Where nodes run that join later, one at a time. Their names begin with it. */
+export const SPARE_HOST = 'spare'
 export const CONSUMING_ROLES = ['ledger', 'mailer', 'cache'] as const
 export const CONSUMERS: readonly string[] = ['ledger', 'mailer', ...NODES.map(node => `cache on ${node}`)]
 export const RETAINED_ENTRIES = 6_000
@@ -31,9 +33,12 @@ export class Site {
   #lastQuery: Promise<unknown> = Promise.resolve()
 
   constructor (cleanup: Cleanup) {
-    const network = new Network(cleanup, [...NODES, 'db'], 'db')
+    const network = new Network(cleanup, [...NODES, 'db', SPARE_HOST], 'db')
     this.network = network
-    this.fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
+    this.fleet = new Fleet({}, name => {
+      const host = name.startsWith(SPARE_HOST) ? SPARE_HOST : name
+      return { address: network.address(host), prefix: network.prefix(host) }
+    })
     cleanup.add(() => {
       network.killProcesses()
       this.proxy.close()
@@ -51,7 +56,8 @@ export class Site {
     for (const file of ROLE_FILES) {
       const source = { type: 'path', at: join(import.meta.dirname, file) } as const
       const { client } = await this.fleet.leader()
-      await client.call('role-enable', { body: { source, config: { host } } }, { deadlineMs: 60_000 })
+      const body = { source, members: [...NODES], config: { host } }
+      await client.call('role-enable', { body }, { deadlineMs: 60_000 })
     }
   }
 

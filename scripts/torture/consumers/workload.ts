@@ -1,12 +1,15 @@
 /**
- * The clients of the run, which go on through all faults. They append numbered events, add tasks, read the log, and
- * fill it with other entries, so that it is compacted.
+ * The clients of the run, which go on through all faults. They append numbered events, add tasks, change users,
+ * connect to the nodes, read the log, and fill it with other entries, so that it is compacted.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from '@hivemind/api'
 import { HivemindError, LIMITS } from '@hivemind/base'
+import { until } from '../../../test/support/until.ts'
 import { appendNumbers, newLedger } from '../../../test/support/writers.ts'
 import { ExpectedEvents } from './checker.ts'
+import { type Deployment, EXAMPLES } from './examples/deployment.ts'
+import { ExampleLaws } from './examples/laws.ts'
 import { CONSUMERS, NODES, RETAINED_ENTRIES, type Site } from './site.ts'
 
 const DEADLINE = { deadlineMs: 3_000 }
@@ -15,27 +18,42 @@ const PAUSE_MS = 1_000
 const EVENTS_AT_ONCE = 3
 /** Only whole segments are compacted. At this size, about one is filled between two snapshots. */
 const FILLERS = Array.from({ length: 250 }, () => ({ type: 'test.filler', payload: 'x'.repeat(1_000) }))
+const USERS = 7
+const CHECKPOINTED_ROLES = ['mailer', ...EXAMPLES.map(({ elected }) => elected)]
+
+/** The clients that a fault or a check can pause. */
+type Activity = 'fillers' | 'users'
 
 export class Workload {
   readonly answers = newLedger()
   readonly expected = new ExpectedEvents()
+  readonly laws = new ExampleLaws()
   /** Errors that no fault explains. */
   readonly failures: string[] = []
   acceptedTasks = 0
   /** The last entry that `expected` has seen. */
   readIndex = 0
+  /** The entry of a user who is never changed again. */
+  firstUserIndex = 0
   readonly #site: Site
+  readonly #paused = new Set<Activity>()
+  /** How far the consumer of each role has scanned the log. */
+  readonly #checkpoints = new Map<string, number>()
   readonly #loops: Array<Promise<void>> = []
   #nextNumber = 1
-  #mailerCheckpoint = 0
+  #userChanges = 0
   #isStopped = false
 
   constructor (site: Site) { this.#site = site }
 
-  start (): void {
+  async start (examples: Deployment): Promise<void> {
+    const firstUser = { type: 'account.set', payload: { name: 'first', publicKey: 'first' } }
+    this.firstUserIndex = (await this.#site.client(NODES[0]).log.append(firstUser)).index
     this.#loops.push(
       ...NODES.map(node => this.#repeat(() => this.#append(this.#site.client(node)))),
       this.#repeat(client => this.#addTask(client)),
+      this.#repeat(client => this.#changeUser(client)),
+      this.#repeat(() => examples.visitHosts()),
       this.#repeat(client => this.#fill(client))
     )
   }
@@ -43,6 +61,11 @@ export class Workload {
   async stop (): Promise<void> {
     this.#isStopped = true
     await Promise.all(this.#loops)
+  }
+
+  async without<Result> (activity: Activity, work: () => Promise<Result>): Promise<Result> {
+    this.#paused.add(activity)
+    return await work().finally(() => this.#paused.delete(activity))
   }
 
   /** @returns the first of so many unused numbers for events */
@@ -60,12 +83,20 @@ export class Workload {
       // Another call may have read some of them meanwhile.
       for (const row of items.filter(({ index }) => index > this.readIndex)) {
         this.expected.add(row)
+        this.laws.add(row)
         this.readIndex = row.index
         if (row.type !== 'consumer-checkpointed' || row.outcome !== undefined) continue
         const { role, scanned } = row.payload as { role: string, scanned: number }
-        if (role === 'mailer') this.#mailerCheckpoint = scanned
+        this.#checkpoints.set(role, scanned)
       }
     }
+  }
+
+  async readLeadersLog (): Promise<void> {
+    await until('the log', async () => {
+      await this.readLog((await this.#site.fleet.leader()).client)
+      return true
+    })
   }
 
   /** The index through which all consumers have applied their events. */
@@ -99,11 +130,23 @@ export class Workload {
     this.acceptedTasks = number
   }
 
+  /** Each user in turn is added, gets another key, and is removed. */
+  async #changeUser (client: Client): Promise<void> {
+    if (this.#paused.has('users')) return
+    const change = this.#userChanges++
+    const name = `user ${change % USERS}`
+    const event = change % 3 === 0
+      ? { type: 'account.removed', payload: { name } }
+      : { type: 'account.set', payload: { name, publicKey: `key ${change}` } }
+    await client.call('log-append', { body: { events: [event] } }, DEADLINE)
+  }
+
   /** Consumers do not hold back compaction, so this waits for them. A compacted position is then always a fault. */
   async #fill (client: Client): Promise<void> {
     await this.readLog(client)
-    const neededIndex = Math.min(await this.slowestIndex(), this.#mailerCheckpoint)
-    if (this.readIndex - neededIndex > RETAINED_ENTRIES / 2) return
+    const checkpoints = CHECKPOINTED_ROLES.map(role => this.#checkpoints.get(role) ?? 0)
+    const neededIndex = Math.min(await this.slowestIndex(), ...checkpoints)
+    if (this.#paused.has('fillers') || this.readIndex - neededIndex > RETAINED_ENTRIES / 2) return
     await client.call('log-append', { body: { events: FILLERS } }, DEADLINE)
   }
 }

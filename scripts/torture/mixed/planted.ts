@@ -48,7 +48,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [{
 
 const CHECKOUT = join(import.meta.dirname, '../../..')
 /** The copy of `npm run mutants` only links its dependencies, with which the compiler cannot build. */
-const COPIED = ['*.json', 'node_modules', 'packages', 'packaging', 'proto', 'scripts', 'test']
+const COPIED = ['*.json', 'examples', 'node_modules', 'packages', 'packaging', 'proto', 'scripts', 'test']
 
 type Say = (line: string) => void
 

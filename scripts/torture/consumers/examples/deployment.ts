@@ -1,0 +1,91 @@
+/** The three examples on the site of the run: enabled as their READMEs say, given work, and read from outside. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { runSystem } from '../../../../test/support/cleanup.ts'
+import { expectOk } from '../../../../test/support/fleet.ts'
+import { copyExample } from '../../../testing/example-projects.ts'
+import { NODES, type Site, SPARE_HOST } from '../site.ts'
+import { Database } from './database.ts'
+import type { Books, Charge, NodeChange } from './laws.ts'
+
+export const EXAMPLES = [
+  { name: 'provisioning', elected: 'inventory', onEveryNode: 'host-setup' },
+  { name: 'accounting', elected: 'billing', onEveryNode: 'meter' },
+  { name: 'user-sync', elected: 'accounts', onEveryNode: 'users-file' }
+] as const
+
+const HOSTS = [...NODES, SPARE_HOST]
+const SERVICE_PORT = 8_000
+const SERVICE = `net.createServer(socket => socket.destroy()).listen(${SERVICE_PORT}, '0.0.0.0')`
+const REFUSE_CONNECTIONS = `add table inet idle
+  add chain inet idle arriving { type filter hook input priority 0; }
+  add rule inet idle arriving tcp flags & (syn | ack) == syn drop`
+
+export class Deployment {
+  readonly billing: Database
+  readonly inventory: Database
+  readonly #site: Site
+
+  constructor (site: Site) {
+    this.#site = site
+    this.billing = new Database(site, 'billing')
+    this.inventory = new Database(site, 'inventory')
+  }
+
+  async start (): Promise<void> {
+    const { fleet, network } = this.#site
+    const type = async (words: readonly string[], input = ''): Promise<unknown> =>
+      expectOk(await fleet.run(NODES[0], words, { input }))
+    for (const { name, elected, onEveryNode } of EXAMPLES) {
+      const folder = copyExample(name, fleet.directory)
+      const database = [this.billing, this.inventory].find(one => one.name === elected)
+      if (database !== undefined) {
+        await database.create()
+        await type(['secret', 'set', `${elected}-password`, '--roles', elected], database.password)
+      }
+      const settings = database === undefined ? [] : ['--set', `host=${network.ip('db')}`]
+      await type(['role', 'enable', join(folder, elected), '--on', NODES.join(), ...settings])
+      await type(['role', 'enable', join(folder, onEveryNode)])
+    }
+    for (const [command = '', ...words] of HOSTS.map(host => network.prefix(host)))
+      spawn(command, [...words, process.execPath, '-e', SERVICE], { stdio: 'ignore' }).unref() // It ends with its host.
+  }
+
+  /** Give each meter a connection to count. */
+  async visitHosts (): Promise<void> {
+    await Promise.allSettled(HOSTS.map(host => {
+      const socket = connect({ host: this.#site.network.ip(host), port: SERVICE_PORT, timeout: 500 })
+      return once(socket.on('timeout', () => socket.destroy()), 'close')
+    }))
+  }
+
+  /** The meters also count connections between agents, so only a firewall makes them idle. Open connections stay. */
+  async withoutUsage<Result> (work: () => Promise<Result>): Promise<Result> {
+    const configure = (rules: string): void => {
+      for (const node of NODES) runSystem(...this.#site.network.prefix(node), 'nft', rules)
+    }
+    configure(REFUSE_CONNECTIONS)
+    return await work().finally(() => configure('delete table inet idle'))
+  }
+
+  /** How many connections the kernel has accepted in the network namespace of a node. */
+  acceptedBy (node: string): number {
+    const counters = readFileSync(`/proc/${this.#site.fleet.agent(node).pid}/net/snmp`, 'utf8')
+    return Number(/^Tcp:(?: -?\d+){5} (\d+)/m.exec(counters)?.[1])
+  }
+
+  async books (): Promise<Books> {
+    return {
+      charges: await this.billing.query<Charge>('select usage::int, node, cents::int from charges order by id'),
+      history: await this.inventory.query<NodeChange>('select node, event from node_history order by id')
+    }
+  }
+
+  /** @param path - `ROLE/FILE` */
+  fileOn (node: string, path: string): string {
+    return readFileSync(join(this.#site.fleet.agent(node).dataDir, 'roles', path), 'utf8')
+  }
+}
