@@ -22,6 +22,7 @@ export const role = defineRole({
   }),
   secrets: ['billing-password'],
   events: [USAGE, INVOICED],
+  samples: [{ state: {}, config: { host: 'localhost' } }],
 
   consumes: {
     usage: inPostgres(

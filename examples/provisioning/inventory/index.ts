@@ -33,6 +33,7 @@ export const role = defineRole({
   kinds: [HOST],
   watches: { members: true, resources: [HOST] },
   proposes: { resources: [HOST] },
+  samples: [{ state: {}, config: { host: 'localhost' } }],
 
   select: ({ members, resources }) => ({
     newcomers: members.filter(({ id }) => !resources.some(host => host.name === id)).sort(byId),
