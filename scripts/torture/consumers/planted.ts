@@ -12,8 +12,8 @@ export const CONSUMER_BUGS: readonly Trial[] = [{
   prepare: runWith('apply-killed'), finding: /^VIOLATION .* missed event /
 }, {
   id: 'control-event-fence-ignored', bug: 'the log ignores the fence of an event',
-  file: 'roles/roles.ts', text: 'if (valid !== fence) {',
-  becomes: "if (valid !== fence && entry.type !== 'event-appended') {",
+  file: 'roles/roles.ts', text: 'valid !== fence) {',
+  becomes: "(valid !== fence && entry.type !== 'event-appended')) {",
   prepare: runWith('entries-refused'), finding: /^VIOLATION .* of a deposed holder/
 }, {
   id: 'role-consumer-fence-ignored', bug: 'all holders show a hand-written store the same fence',

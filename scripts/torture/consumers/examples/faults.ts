@@ -1,4 +1,6 @@
 /** The faults that aim at the examples: databases that go back, broken transactions, and nodes that come and go. */
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { expectOk } from '../../../../test/support/fleet.ts'
 import { until } from '../../../../test/support/until.ts'
@@ -100,7 +102,7 @@ const joinLate: Fault = async stage => {
     await untilLogged(stage, `${node} to compact its log`, async () =>
       (await site.client(node).status()).firstIndex > workload.firstUserIndex)
   }
-  const { name, client } = await fleet.join(`${SPARE_HOST}-${workload.readIndex}`, NODES[0])
+  const { name, client, dataDir } = await fleet.join(`${SPARE_HOST}-${workload.readIndex}`, NODES[0])
   await auditNodes(stage, [...NODES, name])
   await whileFailed(stage, name)
   await auditNodes(stage, [...NODES, name])
@@ -109,6 +111,7 @@ const joinLate: Fault = async stage => {
   if (leaves) expectOk(await fleet.run(name, ['leave', '--yes']))
   else {
     await fleet.kill(name)
+    rmSync(join(dataDir, 'agent.pid')) // The cleanup would kill whichever process has that ID by then.
     expectOk(await fleet.run(NODES[0], ['node', 'remove', name, '--yes']))
   }
   client.close()
