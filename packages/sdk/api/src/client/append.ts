@@ -225,6 +225,8 @@ export class Appender {
       const error = errorOf('HIVE_UNKNOWN_OUTCOME', `the client failed: ${String(fault)}`)
       return event.settle(new HivemindError(error, { cause: fault }))
     }
+    // The timer of the request may fire before that of the event, and must not give another error.
+    if (fault.sent && performance.now() >= event.deadlineAt) return this.#giveUp(event, 'deadline')
     if (fault.sent) event.ambiguous = true
     else event.last = unreachable(fault).details
     if (!this.#transport.reached && !fault.sent) event.settle(unreachable(fault))
