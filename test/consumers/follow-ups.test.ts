@@ -6,7 +6,7 @@ import { copyFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { typeAt } from './ledger.ts'
+import { Ledger, typeAt } from './ledger.ts'
 import { problemOf, Recorder } from './recorder.ts'
 
 const fleet = new Fleet()
@@ -73,6 +73,16 @@ t.test('a numbered event takes effect once, and its result says which attempt th
   t.match((await report(3)).stderr, 'sequence number 3, expected 2')
   t.match((await report(2)).stdout, 'false,true,2')
   t.match(await billing.through('r2'), /5, used r1, used r2$/)
+})
+
+t.test('a disabled consumer comes back with its store, but not with an empty one', async t => {
+  const plain = new Ledger(fleet.directory, 'plain')
+  plain.write('1.0.0', 'consumes: { all: { events: { used: z.unknown() }, apply () {} } }')
+  await type(`role enable ${plain.source}`)
+  for (const role of ['plain', 'mailer']) await type(`role disable ${role} --yes`)
+  await type(`role enable ${mailer.source} --on a`)
+  const { source } = new Recorder(fleet, 'plain', { events: '[USED]' })
+  t.match(await typeAt(fleet, 'a', `role enable ${source}`), { code: 6, stderr: 'initialPosition' })
 })
 
 t.test('a consumer sees nodes join, fail, return, be replaced and leave', async t => {

@@ -237,6 +237,8 @@ export interface Consumer {
   readonly recoveries: readonly Index[]
   /** Whether no admin has moved it since the last of them. If it has a store, it waits for that. */
   readonly isUnconfirmed: boolean
+  /** A version of it has had a store of the SDK, in which a later one can continue. */
+  readonly hadSdkStore?: true
 }
 
 export interface EpochChange {

@@ -11,8 +11,8 @@ export interface ConsumerSpec {
   readonly resumes: boolean
   /** Since 0.1.7: its store is also asked for the position while there are no events. */
   readonly rechecks?: true | undefined
-  /** Since 0.1.7: it has a store of the SDK, which takes over no position from an earlier version of the consumer. */
-  readonly startsEmpty?: true | undefined
+  /** Since 0.1.7: present for a store of the SDK, and false if that takes over the position of an earlier version. */
+  readonly startsEmpty?: boolean | undefined
 }
 
 /** How far a consumer has come. No event between `applied` and `scanned` is left to deliver. */

@@ -45,8 +45,14 @@ export function startConsumers (control: Control, index: Index): void {
     for (const spec of declaredConsumers(role)) {
       const members = role.holders === 0 ? [...control.members.keys()].filter(id => runsOn(control, role, id)) : []
       for (const member of ['' as const, ...members]) startConsumer(control, role.id, spec, member, index)
+      if (spec.startsEmpty !== undefined) recordSdkStore(control, keyOf(role.id, spec.name))
     }
   }
+}
+
+function recordSdkStore (control: Control, id: string): void {
+  const record = control.consumers.get(id)
+  if (record !== undefined && !record.hadSdkStore) put(control, 'consumers', id, { ...record, hadSdkStore: true })
 }
 
 function startConsumer (

@@ -183,8 +183,14 @@ export const copySpec = (
   })
 })
 
-const copyConsumer = ({ name, events, from, resumes, rechecks, startsEmpty }: ConsumerSpec): ConsumerSpec =>
-  ({ name, events: [...events], from, resumes, ...rechecks && { rechecks }, ...startsEmpty && { startsEmpty } })
+const copyConsumer = ({ name, events, from, resumes, rechecks, startsEmpty }: ConsumerSpec): ConsumerSpec => ({
+  name,
+  events: [...events],
+  from,
+  resumes,
+  ...(rechecks && { rechecks }),
+  ...(startsEmpty !== undefined && { startsEmpty })
+})
 
 const copyEvents = ({ declares, imports }: RoleEvents): RoleEvents => ({
   declares: declares.map(({ type, schema, needs }) => ({ type, schema, ...needs && { needs } })), imports: [...imports]

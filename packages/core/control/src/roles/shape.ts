@@ -49,7 +49,7 @@ const optionalFields = either(exactly(undefined), items(named(NAMES.kindField)))
 
 const consumer = shaped({
   name, events: listOf(either(event, events.nodeType), LIMITS.roleWordsMax, 1), from: oneOf('now', 'oldest'),
-  resumes: shape.flag, rechecks: shape.marked, startsEmpty: shape.marked
+  resumes: shape.flag, rechecks: shape.marked, startsEmpty: either(exactly(undefined), shape.flag)
 }, 'a consumer')
 
 const manifest: Shape = {
@@ -131,5 +131,5 @@ export const consumerMoved: Shape = {
 }
 export const storedConsumer = shaped({
   id: shape.bounded(256), role: name, name, member: memberOrAll, start: place, checkpoint, movedIndex: whole(1),
-  target: place, skips: shape.marked, recoveries: listOf(whole(1)), isUnconfirmed: shape.flag
+  target: place, skips: shape.marked, recoveries: listOf(whole(1)), isUnconfirmed: shape.flag, hadSdkStore: shape.marked
 }, 'a consumer')

@@ -71,7 +71,7 @@ export interface Consumer<Config = unknown, Events = EventSchemas, View = unknow
   readonly resume?: (context: ConsumerContext<Config, View>) => Promise<Stored> | Stored
   /** Also call `resume` after ten seconds without events, to notice a store that has lost its latest work. */
   readonly recheck?: boolean
-  /** Set by `inPostgres` and `inSqlite` without `initialPosition`: it cannot continue the work of another consumer. */
+  /** Set by `inPostgres` and `inSqlite`. Without `initialPosition`, they cannot continue the work of other code. */
   readonly startsEmpty?: boolean
   /** Apply one or more events, in the order of the log. If it throws, they are delivered again. */
   readonly apply: (
@@ -106,7 +106,7 @@ export function manifestConsumers (
     const { events, from = 'now' as const, resume, recheck, startsEmpty } = consumer
     return {
       name, events: Object.keys(events), from, resumes: resume !== undefined,
-      ...recheck && { rechecks: recheck }, ...startsEmpty && { startsEmpty }
+      ...recheck && { rechecks: recheck }, ...startsEmpty !== undefined && { startsEmpty }
     }
   })
   if (consumes.length === 0) return {}

@@ -82,7 +82,7 @@ export const manifest = z.strictObject({
     from: z.enum(['now', 'oldest']),
     resumes: z.boolean(),
     rechecks: z.literal(true).optional(),
-    startsEmpty: z.literal(true).optional()
+    startsEmpty: z.boolean().optional()
   })).min(1).max(LIMITS.roleConsumersMax).optional(),
   /** The types from `defineEvent` that it declares, and those of other roles that it uses; set by `defineRole`. */
   events: z.strictObject({

@@ -19,11 +19,13 @@ const consumerOf = (version: RoleSpec | undefined, name: string): ConsumerSpec |
   version?.consumes?.find(one => one.name === name)
 
 /** Why a version is refused: a store of the SDK starts empty, so it would repeat the work of the present consumer. */
-export function replayError ({ roles }: Tables, { role, consumes = [] }: NextRole): ErrorDetails | null {
+export function replayError ({ roles, consumers }: Tables, { role, consumes = [] }: NextRole): ErrorDetails | null {
   // Checkpoints lag or stay on the nodes, so the state cannot prove that a consumer has applied nothing.
   const replaying = consumes.find(({ name, startsEmpty }) => {
     const present = consumerOf(roles.get(role), name)
-    return startsEmpty && present !== undefined && present.rechecks !== true
+    if (present !== undefined) return startsEmpty && present.startsEmpty === undefined
+    const earlier = [...consumers.values()].filter(record => record.role === role && record.name === name)
+    return startsEmpty && earlier.length > 0 && !earlier.some(({ hadSdkStore }) => hadSdkStore)
   })
   if (replaying === undefined) return null
   const message = `consumer ${replaying.name} of ${role} gets an empty store, and would apply all its events again`
@@ -124,7 +126,7 @@ function consumerChanges (role: string, present: ConsumerSpec | undefined, next:
     warnings.push(`adds ${gained.join(', ')} to the consumer ${next.name} of ${role}, which has skipped such events ` +
       `so far; to get those, add a consumer with from: 'oldest'${replay}`)
   }
-  if (present.rechecks && !next.rechecks) {
+  if (present.startsEmpty !== undefined && next.startsEmpty === undefined) {
     warnings.push(`takes the consumer ${next.name} of ${role} off its store, so it continues from ` +
       `${next.resumes ? 'the position that its own resume returns' : 'its last checkpoint'}, and may apply events again`)
   }

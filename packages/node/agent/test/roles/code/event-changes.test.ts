@@ -66,7 +66,8 @@ t.test('an empty store cannot take over a consumer', async t => {
   const errorOf = (present: Partial<ConsumerSpec>, next: Partial<ConsumerSpec>) =>
     replayError(clusterWith([consuming(present)]), consuming(next))
   for (const resumes of [true, false]) t.match(errorOf({ resumes }, STORE), { hint: /initialPosition/ })
-  t.equal(errorOf({}, { ...STORE, startsEmpty: undefined }), null)
+  t.ok(errorOf({ resumes: true, rechecks: true }, STORE))
+  t.equal(errorOf({}, { ...STORE, startsEmpty: false }), null)
   t.equal(errorOf({}, { ...STORE, name: 'other' }), null)
   t.equal(errorOf(STORE, STORE), null)
 })
