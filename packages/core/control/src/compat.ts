@@ -68,9 +68,9 @@ function concernsTaskFailover ({ type, body }: Content): boolean {
 
 const TASK_FAILOVER: Addition = { name: 'the failover of tasks', since: '0.1.6', isIn: concernsTaskFailover }
 
-/** Whether an entry declares or numbers events, or enables a role that the SDK of 0.1.6 cannot run. */
+/** Whether an entry concerns declared events, or enables a role that the SDK of 0.1.6 cannot run. */
 const concernsEventContracts = (entry: Content): boolean =>
-  entry.type === 'event-type-removed' || (entry.type === 'role-wrote' && Object(entry.body).once !== undefined) ||
+  entry.type === 'event-type-removed' ||
   manifestsIn(entry).some(({ sdk, events }) => sdk !== undefined || events !== undefined)
 
 export interface Addition {

@@ -15,6 +15,7 @@ import type { SecretBodies } from './entries/secrets.ts'
 import type { TaskBodies } from './entries/tasks.ts'
 import { errorOf } from './errors.ts'
 import { checkEventTypeRemoved, declaredBy } from './events/declarations.ts'
+import { checkNumberCounts } from './events/high-water-marks.ts'
 import { checkMemberMoved, checkMemberRenamed, checkMemberTagged } from './members/attributes.ts'
 import { checkMemberDrained } from './members/drain.ts'
 import { checkMemberFailed, checkMemberReturned } from './members/failures.ts'
@@ -56,6 +57,7 @@ export function precheck (control: Control, draft: Draft): ErrorDetails | null {
     checkReserved(control, entry) ??
     checkEventNames(entry) ??
     checkEntry(control, entry) ??
+    (entry.type === 'role-wrote' ? checkNumberCounts(control, entry.body) : null) ??
     checkSpelling(control, entry)
   )
 }

@@ -154,7 +154,12 @@ export interface EventType {
   /** Fingerprints of the latest schemas that the role has declared, to which it may roll back. */
   readonly versions: readonly string[]
   /** The author of every event after `sinceIndex` was checked. Absent if every node may append it. */
-  readonly restriction?: { readonly needs: EventAuthor, readonly sinceIndex: Index }
+  readonly restriction?: {
+    readonly needs: EventAuthor
+    readonly sinceIndex: Index
+    /** For a type that went from operators to admins: the earlier `sinceIndex`, which a rollback brings back. */
+    readonly operatorsIndex?: Index
+  }
   readonly declaredIndex: Index
 }
 

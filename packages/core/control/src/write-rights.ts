@@ -48,7 +48,7 @@ const writesAny = ({ proposes: { resources, events } }: Role, isOne: (kind: stri
 
 /** Root on a holder can append whatever the role declares. */
 const ownsRestrictedEvents = (role: Role): boolean =>
-  declaredBy(role).some(({ needs }) => needs === 'operator' || needs === 'admin')
+  [role, role.update?.to].flatMap(declaredBy).some(({ needs }) => needs === 'operator' || needs === 'admin')
 
 /** Whether a role manages others, as one that creates machines or admits users does. */
 const managesOthers = (control: Pick<Control, 'roles'>, role: Role): boolean =>

@@ -41,12 +41,17 @@ function checkAuthor (
   return errorOf('HIVE_EVENT_FORBIDDEN', `${declared.id} ${rule}, and ${found}`)
 }
 
-function unfitRole ({ roles }: Control, declared: EventType, wrote: EntryBodies['role-wrote']): string | null {
-  if (wrote.role === declared.role) return null
-  if (declared.restriction?.needs !== 'role') return `role ${wrote.role} is not its owner, ${declared.role}`
+function unfitRole ({ roles, voters }: Control, declared: EventType, wrote: EntryBodies['role-wrote']): string | null {
   const role = roles.get(wrote.role)
-  const isListed = role !== undefined && roleAt(role, wrote.member).proposes.events.includes(declared.id)
-  return isListed ? null : `role ${wrote.role} does not list it by name in proposes.events`
+  if (role === undefined) return `role ${wrote.role} is not enabled`
+  if (declared.restriction?.needs === 'role') {
+    const isListed = role.id === declared.role || roleAt(role, wrote.member).proposes.events.includes(declared.id)
+    return isListed ? null : `role ${role.id} does not list it by name in proposes.events`
+  }
+  if (role.id !== declared.role) return `role ${role.id} is not its owner, ${declared.role}`
+  // The holder may have been elected before the type was restricted, or while it still voted.
+  const isChosen = role.holders === 0 || role.members.length > 0 || role.selector !== undefined
+  return isChosen || voters.includes(wrote.member) ? null : `role ${role.id} is held by a node that does not vote`
 }
 
 function unfitCaller (

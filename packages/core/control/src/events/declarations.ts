@@ -5,7 +5,7 @@
  * accept what the earlier ones did, and a rollback leaves the wider schema in force. A declaration outlasts its role,
  * or anybody could append restricted events while the role is disabled.
  */
-import { type ErrorDetails, fingerprint, fingerprintText, type Index, isAsStrict, LIMITS } from '@hivemind/base'
+import { type ErrorDetails, fingerprint, fingerprintText, type Index, LIMITS } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, RoleSpec } from '../entries/envelope.ts'
 import type { EventTypeSpec } from '../entries/events.ts'
@@ -74,8 +74,11 @@ function restrictionAfter (
   before: EventType['restriction'], { needs }: EventTypeSpec, index: Index
 ): Pick<EventType, 'restriction'> {
   if (needs === undefined) return {}
-  const wasChecked = before !== undefined && isAsStrict(before.needs, needs)
-  return { restriction: { needs, sinceIndex: wasChecked ? before.sinceIndex : index } }
+  if (before?.needs === needs) return { restriction: before }
+  if (before?.needs === 'admin' && needs === 'operator')
+    return { restriction: { needs, sinceIndex: before.operatorsIndex ?? before.sinceIndex } }
+  const isTightened = before?.needs === 'operator' && needs === 'admin'
+  return { restriction: { needs, sinceIndex: index, ...isTightened && { operatorsIndex: before.sinceIndex } } }
 }
 
 export function checkEventTypeRemoved ({ eventTypes, roles }: Control, { type }: Removed): ErrorDetails | null {

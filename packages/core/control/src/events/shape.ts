@@ -24,21 +24,34 @@ export const ofRole = either(absent, shaped({
 
 const ordinal = listOf(whole(0), 2, 2)
 
-export const numbering = either(absent, either(
+export const numbering = either(
   shaped({ sequence: whole(1) }, 'a sequence number'),
   shaped({ sequence: absent, consumer: named(NAMES.role), ordinal, after: ordinal }, 'the number of a follow-up')
-))
+)
 
 export const nodeEvents = listOf(shaped({ type: nodeType, id: shape.id, name: shape.label }, 'an event about a node'))
 
-export const storedType = shaped({
-  id: type, role: named(NAMES.role),
-  schema: check('a schema', value => definition.holds(value) && schemaProblem(value) === null),
-  versions: listOf(shape.bounded(16)),
-  restriction: either(absent, shaped({ needs, sinceIndex: whole(1) }, 'a restriction')),
-  declaredIndex: whole(1)
-}, 'a type of events')
+export const storedType = shaped(
+  {
+    id: type,
+    role: named(NAMES.role),
+    schema: check('a schema', value => definition.holds(value) && schemaProblem(value) === null),
+    versions: listOf(shape.bounded(16)),
+    restriction: either(
+      absent,
+      shaped({ needs, sinceIndex: whole(1), operatorsIndex: either(absent, whole(1)) }, 'a restriction')
+    ),
+    declaredIndex: whole(1)
+  },
+  'a type of events'
+)
 
-export const storedMark = shaped({
-  id: shape.bounded(512), member: either(exactly(''), shape.id), ordinal, index: whole(1)
-}, 'a high-water mark')
+export const storedMark = shaped(
+  {
+    id: shape.bounded(512),
+    member: either(exactly(''), shape.id),
+    ordinal,
+    index: whole(1)
+  },
+  'a high-water mark'
+)

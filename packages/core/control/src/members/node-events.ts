@@ -35,7 +35,9 @@ const concernsNodes = (type: string): boolean => NODE_EVENT_BY_ENTRY.has(type) |
 export function withNodeEvents<Entry extends Content> (control: Control, entry: Entry, previous?: Content): Entry {
   if (!concernsNodes(entry.type)) return entry
   const { nodes: _claimed, ...body } = entry.body as WithNodeEvents
-  const isMixed = [...control.members.values()].some(({ version }) => isOlder(version, SINCE))
+  // Once a role depends on these events, a member must not end them by claiming an earlier release.
+  const isMixed =
+    !control.releases.has(SINCE) && [...control.members.values()].some(({ version }) => isOlder(version, SINCE))
   return { ...entry, body: isMixed ? body : { ...body, nodes: eventsOf(control, entry, previous) } }
 }
 

@@ -104,21 +104,52 @@ export function conform (schema: Schema, definition: Readonly<Record<string, unk
   return { definition: filled.value as Conformed['definition'], claims: [...new Set(claims)] }
 }
 
-/** The first field of a value that does not match; null if all do. */
-export function mismatchIn (schema: Schema, value: unknown, name: string): Mismatch | null {
-  const filled = fill(schema, value, name, [])
-  return 'expected' in filled ? filled : null
+/**
+ * The first field of a value that does not match; null if all do. Unknown fields are accepted. An event can be far
+ * larger than a definition, so this copies nothing, and visits the fields of the value instead of those of the schema.
+ */
+export function mismatchIn (schema: Schema, found: unknown, field: string): Mismatch | null {
+  const expected = expectationOf(schema, found)
+  if (expected !== null) return { field, found, expected }
+  if (Array.isArray(found)) return mismatchInList(schema, found, field)
+  return isObject(found) ? mismatchInObject(schema, found, field) : null
+}
+
+function mismatchInList ({ items }: Schema, found: readonly unknown[], field: string): Mismatch | null {
+  if (items === undefined) return null
+  for (const [at, item] of found.entries()) {
+    const inner = mismatchIn(items, item, '')
+    if (inner !== null) return { ...inner, field: `${field}[${at}]${inner.field}` }
+  }
+  return null
+}
+
+function mismatchInObject (
+  { properties = {}, required }: Schema, found: Record<string, unknown>, field: string
+): Mismatch | null {
+  const missing = required?.find(name => !Object.hasOwn(found, name))
+  if (missing !== undefined) return { field: `${field}.${missing}`, found: undefined, expected: 'a value' }
+  for (const name of Object.keys(found)) {
+    const inner = Object.hasOwn(properties, name) ? mismatchIn(properties[name] as Schema, found[name], name) : null
+    if (inner !== null) return { ...inner, field: `${field}.${inner.field}` }
+  }
+  return null
+}
+
+/** @returns what the schema expects in place of the value; null if it fits, apart from what it contains */
+function expectationOf (schema: Schema, found: unknown): string | null {
+  const { type } = schema
+  if (!isOfType(type, found)) return type === 'integer' ? 'a whole number' : `a value of type ${type}`
+  if (schema.enum !== undefined && !schema.enum.includes(found)) return schema.enum.map(shown).join(' or ')
+  return outOfBounds(schema, found)
 }
 
 type Filled = { readonly value: unknown } | Mismatch
 
 function fill (schema: Schema, found: unknown, field: string, claims: string[]): Filled {
   const unfit = (expected: string): Mismatch => ({ field, found, expected })
-  const { type } = schema
-  if (!isOfType(type, found)) return unfit(type === 'integer' ? 'a whole number' : `a value of type ${type}`)
-  if (schema.enum !== undefined && !schema.enum.includes(found)) return unfit(schema.enum.map(shown).join(' or '))
-  const bounds = outOfBounds(schema, found)
-  if (bounds !== null) return unfit(bounds)
+  const expected = expectationOf(schema, found)
+  if (expected !== null) return unfit(expected)
   if (schema.key !== undefined) {
     const key = `${schema.key}-${found as string | number}`
     if (!KEY.test(key)) return unfit(`a valid value of a unique key, as in ${schema.key}-1`)
@@ -131,6 +162,7 @@ function fill (schema: Schema, found: unknown, field: string, claims: string[]):
 function isOfType (type: Schema['type'], value: unknown): boolean {
   switch (type) {
     case 'integer': return Number.isSafeInteger(value)
+    case 'number': return Number.isFinite(value)
     case 'array': return Array.isArray(value)
     case 'object': return isObject(value)
     default: return typeof value === type
@@ -142,7 +174,8 @@ function outOfBounds (schema: Schema, value: unknown): string | null {
   const between = (least = 0, most: number | undefined, size: number, what: string): string | null =>
     size >= least && size <= (most ?? Number.POSITIVE_INFINITY) ? null : `${rangeOf(least, most)} ${what}`.trim()
   const { minLength, maxLength, minItems, maxItems, minimum = Number.NEGATIVE_INFINITY, maximum } = schema
-  if (typeof value === 'string') return between(minLength, maxLength, [...value].length, 'characters')
+  const hasLength = typeof value === 'string' && (minLength ?? maxLength) !== undefined
+  if (hasLength) return between(minLength, maxLength, [...value].length, 'characters')
   if (Array.isArray(value)) return between(minItems, maxItems, value.length, 'items')
   return typeof value === 'number' ? between(minimum, maximum, value, '') : null
 }

@@ -272,7 +272,7 @@ export function releaseRoles (control: Control, member: NodeId): void {
 
 /** A role may write when the fence is valid and its manifest declares the write. */
 export function checkRoleWrote (control: Control, body: EntryBodies['role-wrote']): ErrorDetails | null {
-  const { role: name, member, fence, fact: entry, once } = body
+  const { role: name, member, fence, fact: entry } = body
   const role = control.roles.get(name)
   const valid = fenceOf(control, name, member)
   if (role === undefined || valid !== fence) {
@@ -280,8 +280,7 @@ export function checkRoleWrote (control: Control, body: EntryBodies['role-wrote'
   }
   const running = roleAt(role, member)
   const [what, wanted, allowed] = neededPermission(control, entry, running.proposes)
-  if (allowed.includes('*') || allowed.includes(wanted))
-    return once === undefined ? null : checkNumbering(control, body, once, running)
+  if (allowed.includes('*') || allowed.includes(wanted)) return checkNumbering(control, body, running)
   return errorOf('HIVE_ROLE_UNDECLARED', `role ${name} writes ${what} ${wanted}, and declares ${allowed.join(', ') || 'none'}`)
 }
 

@@ -92,8 +92,7 @@ export const wrote: Shape = {
       'event-appended', 'resource-created', 'resource-changed', 'resource-removed', 'key-claimed', 'key-released'
     ),
     body: shape.present
-  },
-  once: events.numbering
+  }
 }
 
 const problem = shape.bounded(LIMITS.taskProblemBytesMax)

@@ -88,7 +88,7 @@ t.test('a restriction counts from the entry that has last made it stricter', asy
     declare(control, 'web', [{ ...load(), needs }])
     return Number(control.eventTypes.get('load')?.restriction?.sinceIndex) - first
   })
-  t.strictSame(since, [1, 1, 3, 3, 5])
+  t.strictSame(since, [1, 1, 3, 1, 5])
 })
 
 t.test('an aborted update brings the restriction back', async t => {
@@ -123,5 +123,24 @@ t.test('the leader refuses the name of an entry, and any declaration beside an e
   t.equal(
     precheck(eventCluster({ ...claimOf('b'), version: '0.1.6' }), declaring('load'))?.code,
     'HIVE_UPGRADE_PENDING'
+  )
+})
+
+t.test('a plain node that holds a role when an update restricts its type can append none, and loses the role', async t => {
+  const control = eventCluster()
+  const { index: after } = declare(control, 'web', [load()], { holders: 1 })
+  apply(control, 'role-granted', { role: 'web', member: b, replaces: '', after })
+  const events = { declares: [{ ...load(), needs: 'admin' as const }], imports: [] }
+  apply(control, 'role-update-begun', enabling('web', { from: 1, events }))
+  t.equal(errorFor(control, loadBy(control, 'web', b), b, 'role-wrote')?.code, 'HIVE_EVENT_FORBIDDEN')
+  t.equal(mayHold(control, control.roles.get('web') as Role, b), false)
+})
+
+t.test('a number that JSON cannot store is refused, with its path', async t => {
+  const control = eventCluster()
+  declare(control, 'web', [load({ cpus: { type: 'array', items: load({ use: { type: 'number' } }).schema } })])
+  t.match(
+    errorFor(control, { payload: { cpus: [{}, { use: Infinity }] } })?.message,
+    /^payload\.cpus\[1\]\.use of load/
   )
 })

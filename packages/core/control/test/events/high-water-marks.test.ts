@@ -2,8 +2,8 @@
 import { BEFORE_FIRST, type Numbering, type Ordinal } from '@hivemind/base'
 import fc from 'fast-check'
 import t from 'tap'
-import { type Control, exportState, importState } from '../../src/index.ts'
-import { apply } from '../fixtures/entries.ts'
+import { type Control, exportState, importState, precheck } from '../../src/index.ts'
+import { apply, draftOf, enabling } from '../fixtures/entries.ts'
 import { a, b, declare, eventCluster, loadBy } from '../fixtures/event-cluster.ts'
 
 function withRole (control = eventCluster()): Control {
@@ -56,4 +56,16 @@ t.test('a holder can neither invent series nor put a mark into the future', asyn
   t.equal(append(control, { consumer: 'orders', ordinal: [99, 1], after: BEFORE_FIRST }), 'HIVE_CONSUMER_POSITION')
   declare(control, 'web', [], { proposes: { events: ['*'], resources: [], keys: [] } })
   t.equal(append(control, { sequence: 1 }), 'HIVE_ROLE_UNDECLARED')
+})
+
+t.test('a number that a leader of 0.1.6 has let through is ignored, as that release does', async t => {
+  const control = eventCluster()
+  apply(control, 'role-enabled', enabling('web', { holders: 0 }))
+  for (const once of [{ sequence: 1 }, { sequence: 1 }, 5 as never]) t.equal(append(control, once), 'appended')
+  t.strictSame([control.marks.size, control.releases.size], [0, 0])
+  t.equal(
+    precheck(control, draftOf('role-wrote', loadBy(control, 'web', a, { sequence: 1 })))?.code,
+    'HIVE_ROLE_UNDECLARED'
+  )
+  t.equal(append(withRole(), 5 as never), 'HIVE_FACT_MALFORMED')
 })

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { nodeEventsIn, withNodeEvents } from '../../src/index.ts'
 import { asking } from '../fixtures/entries.ts'
-import { b, claim, eventCluster } from '../fixtures/event-cluster.ts'
+import { b, claim, declare, eventCluster } from '../fixtures/event-cluster.ts'
 
 type Entry = Parameters<typeof nodeEventsIn>[0]
 const textOf = (entry: Entry): string => nodeEventsIn(entry).map(event => Object.values(event).join(' ')).join(', ')
@@ -20,4 +20,10 @@ t.test('a leaving node cannot add events about others, under any leader', async 
   t.equal(textOf(withNodeEvents(eventCluster(), forged)), 'node:left b b')
   t.strictSame(withNodeEvents(eventCluster({ ...claim('b'), version: '0.1.6' }), forged).body, { member: b })
   t.equal(textOf(forged), '')
+})
+
+t.test('a member that claims an earlier release does not end the events that a role depends on', async t => {
+  const control = eventCluster({ ...claim('b'), version: '0.1.6' })
+  declare(control, 'web', [])
+  t.equal(textOf(withNodeEvents(control, { type: 'member-removed', body: { member: b } })), 'node:left b b')
 })

@@ -49,6 +49,7 @@ export function propose (kernel: Kernel, work: LeaderRequest, drafts: readonly D
   const proposals: Proposal[] = []
   const entries: AwaitedEntry[] = []
   const waitersByKey = new Map<string, EntryWaiter[]>() // Two drafts of one request may be the same command.
+  let declaresEvents = false
   for (const [at, draft] of drafts.entries()) {
     const known = work.chained === true && at > 0 ? null : resultWithoutEntry(kernel, work, draft)
     if (known !== null) { pending.results[at] = known; continue }
@@ -66,13 +67,14 @@ export function propose (kernel: Kernel, work: LeaderRequest, drafts: readonly D
     if (key !== '') waitersByKey.set(key, waiters)
     entries.push({ key, waiters, envelope: isAppliedAsProposed(envelope) ? envelope : null })
     proposals.push({ kind: 'command', payload })
+    declaresEvents ||= mayDeclareEvents(draft)
   }
   if (pending.missing === 0) return completeProposal(kernel, pending, effects)
   if (proposals.length === 0) return
   const id = kernel.nextRaftId++
   kernel.pendingProposals.set(id, entries)
   stepRaft(kernel, { type: 'propose', id, proposals }, effects)
-  if (drafts.some(mayDeclareEvents)) kernel.declarationIndex = raftStatus(kernel.raft).lastIndex
+  if (declaresEvents) kernel.declarationIndex = raftStatus(kernel.raft).lastIndex
 }
 
 /** Only the encoder knows whether an entry is too large or too deeply nested, and a member may propose anything. */

@@ -83,3 +83,13 @@ t.test('an event that follows a declaration is checked against it, although that
   cluster.run(3)
   t.strictSame(racing.map(id => cluster.outcome(id)), Array(3).fill('HIVE_EVENT_FORBIDDEN'))
 })
+
+t.test('a declaration that is refused holds back no events', async t => {
+  const cluster = new Writers()
+  const refused = draft('role-update-decided', { role: 'none', revision: 2, go: false }, {}, 0)
+  cluster.send('m', [draft('key-claimed', { key: 'ip-1', holder: 'm' }, {}, 0), refused])
+  cluster.deliverRequests()
+  const [event, later] = [cluster.send('a', events(1)), cluster.send('a', setting)]
+  cluster.run(3)
+  t.equal(cluster.outcome(later), Number(cluster.outcome(event)) + 1)
+})

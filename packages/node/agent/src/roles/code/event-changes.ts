@@ -18,21 +18,37 @@ const NODES_SHOWN = 5
 const consumerOf = (version: RoleSpec | undefined, name: string): ConsumerSpec | undefined =>
   version?.consumes?.find(one => one.name === name)
 
-/** Why a version is refused: a store of the SDK starts empty, so it would repeat the work of the present consumer. */
-export function replayError ({ roles, consumers }: Tables, { role, consumes = [] }: NextRole): ErrorDetails | null {
-  // Checkpoints lag or stay on the nodes, so the state cannot prove that a consumer has applied nothing.
-  const replaying = consumes.find(({ name, startsEmpty }) => {
-    const present = consumerOf(roles.get(role), name)
-    if (present !== undefined) return startsEmpty && present.startsEmpty === undefined
-    const earlier = [...consumers.values()].filter(record => record.role === role && record.name === name)
-    return startsEmpty && earlier.length > 0 && !earlier.some(({ hadSdkStore }) => hadSdkStore)
-  })
-  if (replaying === undefined) return null
-  const message = `consumer ${replaying.name} of ${role} gets an empty store, and would apply all its events again`
-  return errorOf('HIVE_CONSUMER_POSITION', message, {
-    hint: 'Give the store the option initialPosition: sql => THE OLD POSITION, or () => null to replay on purpose. ' +
-      'To start with new events only, rename the consumer.'
-  })
+const REPLAY_HINTS = {
+  'gets an empty store': 'Give the store the option initialPosition: sql => THE OLD POSITION, or () => null to ' +
+    'replay on purpose. To start with new events only, rename the consumer.',
+  'returns to an outdated position in its store': 'Rename the consumer, and let initialPosition return its present position.',
+  'changes between one holder and every node': 'Rename the consumer, so that it starts afresh.'
+} as const
+
+/** Why a version is refused: one of its consumers would not find the position up to which it has worked. */
+export function replayError (control: Tables, next: NextRole): ErrorDetails | null {
+  for (const spec of next.sdk === undefined ? [] : next.consumes ?? []) {
+    const cause = replayCause(control, next, spec)
+    if (cause === null) continue
+    const message = `consumer ${spec.name} of ${next.role} ${cause}, and would apply its events again`
+    return errorOf('HIVE_CONSUMER_POSITION', message, { hint: REPLAY_HINTS[cause] })
+  }
+  return null
+}
+
+/** Checkpoints lag or stay on the nodes, so the state cannot prove that a consumer has applied nothing. */
+function replayCause (
+  { roles, consumers }: Tables, { role, holders }: NextRole, { name, startsEmpty }: ConsumerSpec
+): keyof typeof REPLAY_HINTS | null {
+  const enabled = roles.get(role)
+  const present = consumerOf(enabled, name)
+  const records = [...consumers.values()].filter(record => record.role === role && record.name === name)
+  if (present === undefined && records.length === 0) return null
+  const wasOnEveryNode = present === undefined ? records.some(({ member }) => member !== '') : enabled?.holders === 0
+  if (wasOnEveryNode !== (holders === 0)) return 'changes between one holder and every node'
+  if (startsEmpty === undefined || present?.startsEmpty !== undefined) return null
+  if (!records.some(({ hadSdkStore }) => hadSdkStore)) return startsEmpty ? 'gets an empty store' : null
+  return present === undefined ? null : 'returns to an outdated position in its store'
 }
 
 export function eventWarnings (control: Tables, next: NextRole): string[] {

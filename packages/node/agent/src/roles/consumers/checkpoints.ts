@@ -5,7 +5,7 @@
 import { mkdir, readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
-import { type Checkpoint, type Consumer, isCheckpoint } from '@hivemind/control'
+import { type Checkpoint, type Consumer, type HighWaterMark, isCheckpoint } from '@hivemind/control'
 import { replaceFile } from '@hivemind/system'
 import { draftOf } from '../../calls/drafts.ts'
 import type { Events } from '../../events/event-reader.ts'
@@ -54,11 +54,19 @@ interface CheckpointFile {
   /** The position of the newest entry that the checkpoint vouches for. A file can outlive that entry. */
   readonly anchor: string
   readonly checkpoint: Checkpoint
+  /** The index of its last follow-up; absent for none. */
+  readonly followUp?: number
 }
 
-/** @param lastFollowUp - the index of the last event that the consumer has appended */
+export interface FollowUpState {
+  /** The last event that the consumer has appended. */
+  readonly mark: () => HighWaterMark | undefined
+  /** Whether it has no store, so that events may be delivered again. */
+  readonly mayRepeat: () => boolean
+}
+
 export const localCheckpoints = (
-  path: string, events: Pick<Events, 'check' | 'positionAt'>, lastFollowUp: () => number = () => 0
+  path: string, events: Pick<Events, 'check' | 'positionAt'>, followUps?: FollowUpState
 ): CheckpointStore => ({
   async read (record) {
     const saved = await readCheckpointFile(path)
@@ -67,13 +75,17 @@ export const localCheckpoints = (
     if ((await standingOf(events, anchor)).state !== 'lost') return checkpoint
     // The indexes are those of a lost history, but the last applied event may have survived.
     const movedIndex = toIndex(Math.min(checkpoint.movedIndex, record.recoveries.at(-1) ?? 0))
-    return { applied: checkpoint.applied, scanned: null, movedIndex }
+    const mark = followUps?.mark()
+    const hasLostFollowUps = followUps?.mayRepeat() === true && (saved.followUp ?? 0) > (mark?.index ?? 0)
+    if (!hasLostFollowUps) return { applied: checkpoint.applied, scanned: null, movedIndex }
+    return { applied: null, scanned: mark === undefined ? record.start : toIndex(mark.ordinal[0] - 1), movedIndex }
   },
   async write ({ id }, checkpoint) {
-    const newest = Math.max(checkpoint.scanned ?? 0, checkpoint.movedIndex, lastFollowUp())
+    const followUp = followUps?.mark()?.index
+    const newest = Math.max(checkpoint.scanned ?? 0, checkpoint.movedIndex, followUp ?? 0)
     const anchor = await events.positionAt(toIndex(newest))
     await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-    await replaceFile(path, JSON.stringify({ id, anchor, checkpoint }))
+    await replaceFile(path, JSON.stringify({ id, anchor, checkpoint, followUp }))
   }
 })
 

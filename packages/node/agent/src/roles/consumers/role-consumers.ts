@@ -136,7 +136,10 @@ export class RoleConsumers {
     const { name } = spec
     const about = () => ({ consumer: name, lineage: String(control().lineage) })
     const file = join(roleDirectory(this.#node, '.checkpoints'), `${role.id}.${name}`)
-    const lastFollowUp = (): number => highWaterMark(control(), role.id, self.id, followUpSeries(name))?.index ?? 0
+    const followUps = {
+      mark: () => highWaterMark(control(), role.id, self.id, followUpSeries(name)),
+      mayRepeat: () => this.#specOf(name)?.resumes === false
+    }
     const delivery = new Delivery(
       {
         events,
@@ -145,7 +148,7 @@ export class RoleConsumers {
         record: () => consumerAt(control(), role, name, self.id),
         isLatecomer: record => isLatecomer(control(), record),
         checkpoints:
-          role.holders === 0 ? localCheckpoints(file, events, lastFollowUp) : loggedCheckpoints(this.#node, fence),
+          role.holders === 0 ? localCheckpoints(file, events, followUps) : loggedCheckpoints(this.#node, fence),
         warn: (message, stack) =>
           log.warn({ role: role.id, ...failureFields({ stack }) }, `consumer ${name}: ${message}`),
         role: {
@@ -164,8 +167,12 @@ export class RoleConsumers {
     return delivery
   }
 
+  #specOf (name: string): ConsumerSpec | undefined {
+    return this.#terms.role.consumes?.find(spec => spec.name === name)
+  }
+
   #restrictionsOf (name: string): Restriction[] {
-    const { events = [] } = this.#terms.role.consumes?.find(spec => spec.name === name) ?? {}
+    const { events = [] } = this.#specOf(name) ?? {}
     return events.flatMap(type => {
       const restriction = this.#node.control().eventTypes.get(type)?.restriction
       return restriction === undefined ? [] : [{ type, ...restriction }]

@@ -5,7 +5,14 @@
  */
 import { randomBytes } from 'node:crypto'
 import { type ErrorDetails, HivemindError, type Numbering } from '@hivemind/base'
-import { checkUnderstood, checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/control'
+import {
+  checkNumberCounts,
+  checkWriter,
+  type Draft,
+  type EntryBodies,
+  errorFromCode,
+  precheck
+} from '@hivemind/control'
 import type { Answer, ProposeResult } from '@hivemind/kernel'
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
 import { actorFor } from '../../audit/actors.ts'
@@ -107,8 +114,8 @@ export class Proposals {
 
   /** A draft that fits into no entry is refused here, because no frame could carry it to the leader. */
   async #write (drafts: readonly Draft[]): Promise<Answer> {
-    const numbered = drafts.find(isNumbered)
-    const error = numbered && checkUnderstood(this.#node.control(), numbered) // An earlier leader would ignore numbers.
+    const numbered = drafts.find(isNumbered)?.body as EntryBodies['role-wrote'] | undefined
+    const error = numbered && checkNumberCounts(this.#node.control(), numbered) // An earlier leader would not check.
     if (error) return { type: 'refused', error }
     const sizes = drafts.map(entrySize)
     const fitting = drafts.filter((_, at) => typeof sizes[at] === 'number')

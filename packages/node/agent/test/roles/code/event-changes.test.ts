@@ -1,6 +1,6 @@
 /** Goal: a change of a role says what it means for events, and the same change says nothing a second time. */
 import { type EventAuthor, index, nodeId } from '@hivemind/base'
-import { type ConsumerSpec, declaredBy, type EventType, type Role } from '@hivemind/control'
+import { type Consumer, type ConsumerSpec, declaredBy, type EventType, type Role } from '@hivemind/control'
 import t from 'tap'
 import { eventWarnings, type NextRole, replayError } from '../../../src/roles/code/event-changes.ts'
 import { applied, MANIFEST } from '../../http/fixtures/applied.ts'
@@ -12,7 +12,11 @@ const version = (parts: Partial<NextRole> = {}): NextRole => ({ ...MANIFEST, rol
 const declaring = (needs?: EventAuthor, parts: Partial<NextRole> = {}): NextRole =>
   version({ events: { declares: [{ type: 'sold', schema, needs }], imports: [] }, ...parts })
 const consuming = (parts: Partial<ConsumerSpec> = {}, role = 'shop'): NextRole =>
-  version({ role, consumes: [{ name: 'sales', events: ['sold'], from: 'now', resumes: false, ...parts }] })
+  version({
+    role,
+    sdk: '0.1.7',
+    consumes: [{ name: 'sales', events: ['sold'], from: 'now', resumes: false, ...parts }]
+  })
 
 function clusterWith (enabled: readonly NextRole[]) {
   const base = applied(VOTER)
@@ -70,4 +74,11 @@ t.test('an empty store cannot take over a consumer', async t => {
   t.equal(errorOf({}, { ...STORE, startsEmpty: false }), null)
   t.equal(errorOf({}, { ...STORE, name: 'other' }), null)
   t.equal(errorOf(STORE, STORE), null)
+})
+
+t.test('a consumer cannot change its holders, or return to a store that it has left', async t => {
+  t.match(replayError(clusterWith([consuming(STORE)]), { ...consuming(STORE), holders: 0 })?.message, /every node/)
+  const consumers = new Map([['', { role: 'shop', name: 'sales', member: '', hadSdkStore: true } as Consumer]])
+  const rolledBack = { ...clusterWith([consuming({ resumes: true })]), consumers }
+  t.match(replayError(rolledBack, consuming({ ...STORE, startsEmpty: false }))?.message, /outdated position/)
 })
