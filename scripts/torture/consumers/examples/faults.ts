@@ -45,6 +45,8 @@ const rewindBusy: Fault = stage => stage.workload.without('fillers', async () =>
 const rewindIdle: Fault = stage => stage.workload.without('fillers', async () => {
   const { site, workload, examples: { billing, inventory }, chance } = stage
   const events = (): number => workload.laws.charges.length + workload.laws.history.length
+  // A meter counts from its first reading, so one that began while the nodes are idle would never report.
+  await untilLogged(stage, 'a report of each meter', () => NODES.every(node => workload.laws.totals.has(node)))
   await whileFailed(stage, pick(chance, othersThan((await site.fleet.leader()).name)), async () => {
     await auditBooks(stage)
     for (const database of [billing, inventory]) await database.copy()
