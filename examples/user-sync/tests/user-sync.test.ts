@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { ACCOUNT_REMOVED, ACCOUNT_SET } from '@hivemind/example-user-sync'
 import { type Harness, harness } from '@hivemind/role/harness'
-import { role as accounts } from '../accounts/index.ts'
+import { role as userDirectory } from '../user-directory/index.ts'
 import { role as usersFile } from '../users-file/index.ts'
 
 async function changeUsers (): Promise<Harness> {
-  const cluster = harness(accounts).grant()
+  const cluster = harness(userDirectory).grant()
   cluster.append(ACCOUNT_SET, { name: 'ops@example.com', publicKey: 'old' })
   cluster.append(ACCOUNT_SET, { name: 'guest', publicKey: 'temporary' })
   cluster.append(ACCOUNT_SET, { name: 'ops@example.com', publicKey: 'new' })

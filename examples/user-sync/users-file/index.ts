@@ -11,7 +11,7 @@ export const role = defineRole({
   degraded: 'continue',
   config: z.object({ file: z.string().default('users.json') }),
   watches: { resources: [ACCOUNT] },
-  protects: { admin: [ACCOUNT.name] }, // The protection must also hold while the accounts role is disabled.
+  protects: { admin: [ACCOUNT.name] }, // The protection must also hold while the user-directory role is disabled.
 
   select: ({ resources }) => resources
     .flatMap(({ definition: { name, publicKey } }) => publicKey === undefined ? [] : [{ name, publicKey }])

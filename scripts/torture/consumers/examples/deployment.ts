@@ -14,7 +14,7 @@ import type { Books, Charge, NodeChange } from './laws.ts'
 export const EXAMPLES = [
   { name: 'provisioning', elected: 'inventory', onEveryNode: 'host-setup' },
   { name: 'accounting', elected: 'billing', onEveryNode: 'meter' },
-  { name: 'user-sync', elected: 'accounts', onEveryNode: 'users-file' }
+  { name: 'user-sync', elected: 'user-directory', onEveryNode: 'users-file' }
 ] as const
 
 const HOSTS = [...NODES, SPARE_HOST]

@@ -9,7 +9,7 @@ import { ACCOUNT, ACCOUNT_REMOVED, ACCOUNT_SET } from '@hivemind/example-user-sy
 import { type DefinitionOf, defineRole, type ResourcesOf } from '@hivemind/role'
 
 export const role = defineRole({
-  name: 'accounts',
+  name: 'user-directory',
   version: '1.0.0',
   holders: 'one',
   events: [ACCOUNT_SET, ACCOUNT_REMOVED],
