@@ -112,3 +112,11 @@ t.test('a role for every node keeps its position on the node', async t => {
   await fleet.start('b')
   t.same(await local.through(10, 'copies'), [9, 10])
 })
+
+t.test('log tail finds the latest events of a type behind other entries', async t => {
+  const { client } = fleet.agent('a')
+  await Promise.all(Array.from({ length: 30 }, () => client.log.append({ type: 'shop.other', payload: 0 })))
+  await order(fleet, 'a', 11)
+  const { items } = JSON.parse((await type('log tail --type shop.ordered -n 3 -o json')).stdout)
+  t.strictSame(items.map(({ payload }: { payload: number }) => payload), [9, 10, 11])
+})

@@ -58,6 +58,7 @@ export {
   checkProcessRemoved, checkProcessWanted, environmentOf, PROCESS, type Process, processesOf, processId, processOf
 } from './processes/processes.ts'
 export { withUsualKeys, withUsualSpelling } from './registry/new-keys.ts'
+export { addedFields, narrowingOf } from './registry/schema-versions.ts'
 export { KEY } from './registry/shape.ts'
 export { holderText, keysOf, nameKey } from './registry/unique-keys.ts'
 export { consumerAt, declaredConsumers, isLatecomer } from './roles/consumers.ts'

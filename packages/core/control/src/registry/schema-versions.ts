@@ -62,3 +62,14 @@ function narrowedField (present: Schema, next: Schema, path: string): string | n
   }
   return null
 }
+
+/** The paths of the fields that only the next schema has. */
+export function addedFields (present: Schema, next: Schema, path: string): string[] {
+  if (present.items !== undefined && next.items !== undefined)
+    return addedFields(present.items, next.items, `${path}[]`)
+  const fields = new Map(Object.entries(present.properties ?? {}))
+  return Object.entries(next.properties ?? {}).flatMap(([name, field]) => {
+    const before = fields.get(name)
+    return before === undefined ? `${path}.${name}` : addedFields(before, field, `${path}.${name}`)
+  })
+}

@@ -112,9 +112,11 @@ export const CONSUMER_TYPES = {
     meaning: 'The store of a consumer has lost work, for example in a database failover, so the consumer applies ' +
       'those events again. The warning ends after 15 minutes.',
     advice: 'Find out why the database went back, and whether it has lost other data.',
-    cause: (fault: ConsumerFault) => faultText(fault, 'gets events again, perhaps also some that an admin has skipped'),
+    cause: (fault: ConsumerFault) =>
+      faultText(fault, 'has had to replay events, perhaps also some that an admin has skipped'),
     remedy: ({ role }) => [
       step('The consumer repairs its own data by itself (', hivemind`role show ${role}`, ').'),
+      step('An event that was skipped before gets no follow-ups in a replay.'),
       step('Find out why the database went back, and whether it has lost other data.')
     ]
   }),

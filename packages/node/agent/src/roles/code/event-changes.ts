@@ -4,8 +4,19 @@
  */
 import { canonical, type ErrorDetails, type EventAuthor, isAsStrict } from '@hivemind/base'
 import {
-  type ConsumerSpec, type Control, declaredBy, type EventTypeSpec, errorOf, isEntryType, NODE_EVENT_BY_ENTRY,
-  type Placement, type RoleSpec, runsOn
+  addedFields,
+  type ConsumerSpec,
+  type Control,
+  declaredBy,
+  type EventTypeSpec,
+  errorOf,
+  isEntryType,
+  NODE_EVENT_BY_ENTRY,
+  narrowingOf,
+  type Placement,
+  type RoleSpec,
+  runsOn,
+  type Schema
 } from '@hivemind/control'
 import { consumersOf, producersOf } from '../../events/type-users.ts'
 
@@ -22,7 +33,9 @@ const REPLAY_HINTS = {
   'gets an empty store': 'Give the store the option initialPosition: sql => THE OLD POSITION, or () => null to ' +
     'replay on purpose. To start with new events only, rename the consumer.',
   'returns to an outdated position in its store': 'Rename the consumer, and let initialPosition return its present position.',
-  'changes between one holder and every node': 'Rename the consumer, so that it starts afresh.'
+  'changes between one holder and every node': 'Rename the consumer, so that it starts afresh.',
+  'replaces another one from the oldest event': "Keep the old name, or leave out from: 'oldest'. To replay on " +
+    'purpose, remove the old consumer in one update, and add the new one in the next.'
 } as const
 
 /** Why a version is refused: one of its consumers would not find the position up to which it has worked. */
@@ -38,17 +51,27 @@ export function replayError (control: Tables, next: NextRole): ErrorDetails | nu
 
 /** Checkpoints lag or stay on the nodes, so the state cannot prove that a consumer has applied nothing. */
 function replayCause (
-  { roles, consumers }: Tables, { role, holders }: NextRole, { name, startsEmpty }: ConsumerSpec
+  { roles, consumers }: Tables, next: NextRole, spec: ConsumerSpec
 ): keyof typeof REPLAY_HINTS | null {
+  const { role, holders } = next
+  const { name, startsEmpty } = spec
   const enabled = roles.get(role)
   const present = consumerOf(enabled, name)
   const records = [...consumers.values()].filter(record => record.role === role && record.name === name)
-  if (present === undefined && records.length === 0) return null
+  if (present === undefined && records.length === 0)
+    return repeatsDropped(enabled, next, spec) ? 'replaces another one from the oldest event' : null
   const wasOnEveryNode = present === undefined ? records.some(({ member }) => member !== '') : enabled?.holders === 0
   if (wasOnEveryNode !== (holders === 0)) return 'changes between one holder and every node'
   if (startsEmpty === undefined || present?.startsEmpty !== undefined) return null
   if (!records.some(({ hadSdkStore }) => hadSdkStore)) return startsEmpty ? 'gets an empty store' : null
   return present === undefined ? null : 'returns to an outdated position in its store'
+}
+
+/** A new name has no position and no high-water mark, so a mere rename would double all work and all follow-ups. */
+function repeatsDropped (enabled: RoleSpec | undefined, next: RoleSpec, spec: ConsumerSpec): boolean {
+  if (spec.from !== 'oldest' || spec.startsEmpty === false) return false
+  return (enabled?.consumes ?? []).some(({ name, events }) =>
+    consumerOf(next, name) === undefined && events.some(type => spec.events.includes(type)))
 }
 
 export function eventWarnings (control: Tables, next: NextRole): string[] {
@@ -61,7 +84,7 @@ export function eventWarnings (control: Tables, next: NextRole): string[] {
       .map(type => `uses ${type}, which no role has declared yet; it is unchecked until a role lists it in "events"`),
     ...declaredBy(next).flatMap(spec => [
       ...affectedRoles(control, next, spec), ...loosening(control, spec), ...tightening(control, next, spec),
-      ...exposure(control, next, spec.type)
+      ...exposure(control, next, spec.type), ...schemaRisks(control, next, spec)
     ]),
     ...(next.consumes ?? []).flatMap(spec => consumerChanges(next.role, consumerOf(present, spec.name), spec))
   ]
@@ -94,6 +117,20 @@ function affectedRoles (control: Tables, { role }: NextRole, { type, schema, nee
   if (users.length === 0) return []
   const refused = excludesRoles(needs) && producers.length > 0 ? `; ${producers.join(', ')} cannot append it` : ''
   return [`${before === undefined ? 'declares' : 'changes'} ${type}, which other roles use: ${users.join(', ')}${refused}`]
+}
+
+function schemaRisks ({ roles, eventTypes }: Tables, { role }: NextRole, spec: EventTypeSpec): string[] {
+  const inForce = eventTypes.get(spec.type)?.schema
+  const before = declaredBy(roles.get(role)).find(({ type }) => type === spec.type)?.schema ?? null
+  if (inForce === undefined || canonical(before) === canonical(spec.schema)) return []
+  const next = spec.schema as unknown as Schema
+  const narrowing = narrowingOf(inForce, next, 'payload')
+  if (narrowing !== null)
+    return [`leaves the wider schema of ${spec.type} in force, so its consumers stop at events that use it: ${narrowing}`]
+  const added = addedFields(inForce, next, 'payload')
+  if (added.length === 0) return []
+  return [`adds ${added.join(', ')} to ${spec.type}; if producers already send such a field with other values, choose ` +
+    'another name, or consumers stop at those events']
 }
 
 function loosening (control: Tables, { type, needs }: EventTypeSpec): string[] {

@@ -31,6 +31,9 @@ function clusterWith (enabled: readonly NextRole[]) {
   }
 }
 
+const withSchema = (more: object): NextRole =>
+  version({ events: { declares: [{ type: 'sold', schema: { ...schema, ...more } }], imports: [] } })
+
 const STORE = { resumes: true, rechecks: true, startsEmpty: true } as const
 const importing = version({ role: 'bill', events: { declares: [], imports: ['sold'] } })
 const producing = version({ role: 'till', proposes: { ...MANIFEST.proposes, events: ['sold'] } })
@@ -53,6 +56,8 @@ const CASES: Readonly<Record<string, readonly [NextRole[], NextRole, ...RegExp[]
   'an owner on a plain node': [[], declaring('operator', { members: [VOTER, PLAIN] }), /^lets root on b append/],
   'an owner on fewer nodes': [[declaring('admin', { holders: 0 })], declaring('admin', { members: [PLAIN] })],
   'a type for roles on every node': [[], declaring('role', { holders: 0 })],
+  'a new field': [[declaring()], withSchema({ properties: { z: { type: 'integer' } } }), /^adds payload\.z to sold/],
+  'an earlier schema': [[declaring()], withSchema({ required: ['z'] }), /^leaves the wider schema/],
   'a gained type': [[consuming()], consuming({ events: ['sold', 'paid'] }), /^adds paid .* role seek shop sales/],
   'a dropped store': [[consuming(STORE)], consuming({ resumes: true }), /off its store/]
 }
@@ -73,6 +78,7 @@ t.test('an empty store cannot take over a consumer', async t => {
   t.ok(errorOf({ resumes: true, rechecks: true }, STORE))
   t.equal(errorOf({}, { ...STORE, startsEmpty: false }), null)
   t.equal(errorOf({}, { ...STORE, name: 'other' }), null)
+  t.match(errorOf(STORE, { ...STORE, name: 'other', from: 'oldest' }), { hint: /Keep the old name/ })
   t.equal(errorOf(STORE, STORE), null)
 })
 

@@ -11,7 +11,7 @@ import {
 import { appendLines } from '../../cluster/event-lines.ts'
 import { EventSender } from '../../cluster/event-sender.ts'
 import { lacksRoute } from '../../compat.ts'
-import { readRange } from '../../terminal/log-pages.ts'
+import { type LogRange, readLatestOfType, readRange, SEARCHED_ENTRIES_MAX } from '../../terminal/log-pages.ts'
 import { contactText, rowText, typeText } from '../../terminal/log-text.ts'
 
 export const logAppend = defineCommand({
@@ -92,9 +92,14 @@ export const logTail = defineCommand({
     const { from, number, type, follow } = options
     const range =
       from === undefined ? { tail: Math.max(1, number) } : { from: Math.max(1, from), limit: Math.max(1, number) }
-    const page = await readRange(query => client.call('log-read', { query }), {
-      ...range, consistency: options.consistency as 'stale', ...(type === undefined ? {} : { type })
-    })
+    const read = (query: LogRange) => client.call('log-read', { query })
+    const consistency = options.consistency as 'stale'
+    const searchesBack = type !== undefined && from === undefined && number > 0
+    const page = searchesBack
+      ? await readLatestOfType(read, { tail: number, type, consistency })
+      : await readRange(read, { ...range, consistency, ...(type === undefined ? {} : { type }) })
+    if (searchesBack && page.items.length < number && page.page.end - page.page.first >= SEARCHED_ENTRIES_MAX)
+      context.progress.hint(`(searched the last ${SEARCHED_ENTRIES_MAX} entries; for older ones, use --from)`)
     const items = number === 0 ? [] : page.items
     if (context.output.form === 'json' && !follow) context.output.show(resultOf({ ...page, items }, () => ''))
     else for (const row of items) writeRow(context, row)

@@ -58,7 +58,7 @@ export const roleSeek = defineCommand({
     const lines = nodes.map(holder => `${consumer} ${outcomeText(holder, ahead.includes(holder))}`)
     for (const { node: holder, followedUpThrough: through } of nodes) {
       if (through === undefined) continue
-      context.progress.print(`warning: on ${holder}, events up to entry ${through} get no follow-ups again`)
+      context.progress.print(`warning: on ${holder}, events up to entry ${through} get no follow-ups, not even those that were skipped before`)
     }
     if (ahead.length === 0 && nodes.every(({ from }) => from !== null)) {
       showWritten(context, reply, lines.join('\n') || `${consumer} goes on when a node holds ${name}`)
