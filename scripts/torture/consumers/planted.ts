@@ -22,8 +22,8 @@ export const CONSUMER_BUGS: readonly Trial[] = [{
   prepare: runWith('booking-late'), finding: /^VIOLATION .* ledger got event \d+ twice/
 }, {
   id: 'control-high-water-mark-missing', bug: 'the log keeps no high-water mark for follow-ups',
-  file: 'events/high-water-marks.ts', text: 'if (once === undefined || ',
-  becomes: "if (once === undefined || 'consumer' in once || ",
+  file: 'events/high-water-marks.ts', text: 'const turn = turnOf(once, mark)',
+  becomes: "if ('consumer' in once) return null\n  const turn = turnOf(once, mark)",
   prepare: runWith('link-lost'), finding: /^VIOLATION .* repeated invoice /
 }, {
   id: 'role-previous-position-unchecked', bug: 'a store commits without checking its previous position',
