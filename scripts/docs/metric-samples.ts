@@ -37,7 +37,7 @@ export const ROLE_METRICS: Readonly<Record<string, readonly Metric[]>> = {
   'hivemind-backup': backupMetrics(partial({
     now: () => 0, workers: [[ANY, { subject: { name: 'cluster', backups: [{ at: 0, parts: [{ bytes: 0 }] }] } }]]
   })),
-  host: serviceMetrics([partial({ service: { name: ANY }, health: {} })]),
+  host: serviceMetrics([partial({ service: { name: ANY, id: ANY }, health: {} })]),
   hypervisor: [
     ...guestMetrics([[ANY, { cpuSeconds: 0, memoryBytes: 0 }]]),
     ...replicaMetrics([{ vm: { name: ANY, memoryMiB: 0 }, fact: null }])
@@ -56,6 +56,7 @@ export const expositionWith = async (role: string, metrics: readonly Metric[]): 
   await exposition(partial({
     node: {
       view: () => ({ members: [], voters: [], requests: [], source: {}, refusedFrames: { [ANY]: 0 } }),
+      clusterStatus: () => ({}),
       agentStatus: () => ({ version: ANY, nodeVersion: ANY }),
       roleStatus: () => ({ consumers: [{ name: ANY, index: 0, lag: 0 }] }),
       monitor: {

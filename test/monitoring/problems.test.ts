@@ -173,7 +173,10 @@ const FAULTS: readonly Fault[] = [{
   causes: { 'expires-soon certificate/own.test': /expires at/ }, lists: ['certificate list'],
   make: async () => await importCertificate(1), repair: async () => await importCertificate(90)
 }, {
-  causes: { 'no-instance route/late.test': /service late that passes/, 'check-fails service/late': /ECONNREFUSED/ },
+  causes: {
+    'no-instance route/late.test': /service late that passes/, 'check-fails service/late': /ECONNREFUSED/,
+    'service-down service/late': /no working instance/
+  },
   lists: ['route list'], make: async () => await publish('late'), repair: async () => await serve(PORTS.late, '0.0.0.0')
 }, {
   causes: {

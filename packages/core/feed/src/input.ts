@@ -36,5 +36,7 @@ export type Input =
     }
   /** Publish facts of this node: all of them, or none when one is refused. */
   | { readonly type: 'publish', readonly facts: readonly Publication[], readonly at: WallMs }
+  /** This node has raised the number of its start while it runs. */
+  | { readonly type: 'renumbered', readonly boot: number }
   /** Subscribe to the facts of an origin for a while. On a replica it has no effect. */
   | { readonly type: 'look', readonly origin: NodeId }

@@ -4,7 +4,7 @@
  * Pure.
  */
 import { LIMITS, type NodeId, ticks } from '@hivemind/base'
-import { publish } from './contents.ts'
+import { publish, withBoot } from './contents.ts'
 import type { Effect } from './effect.ts'
 import { compareWith, onDigest, onVersions, runRound, scheduleRoundSoon } from './gossip/anti-entropy.ts'
 import { cancelPulls, expirePulls, onGive, onPull, pull } from './gossip/pull.ts'
@@ -23,6 +23,7 @@ export function step (feed: Feed, input: Input): readonly Effect[] {
     case 'closed': onClosed(feed, input.peer); break
     case 'members': onMembers(feed, input, effects); break
     case 'publish': onPublish(feed, input, effects); break
+    case 'renumbered': onRenumbered(feed, input.boot, effects); break
     case 'look': onLook(feed, input.origin, effects)
   }
   return effects
@@ -78,6 +79,13 @@ function onPublish (feed: Feed, { facts, at }: Input & { type: 'publish' }, effe
   if ('code' in contents) return void effects.push({ type: 'refused', error: contents })
   if (contents === feed.own) return
   feed.own = contents
+  storeOwn(feed, effects)
+  scheduleRoundSoon(feed)
+}
+
+function onRenumbered (feed: Feed, boot: number, effects: Effect[]): void {
+  if (boot <= feed.own.boot) return
+  feed.own = withBoot(feed.own, boot)
   storeOwn(feed, effects)
   scheduleRoundSoon(feed)
 }

@@ -190,6 +190,7 @@ const emptyObservation = (): Omit<Kernel['observing'], 'knownFailures'> => ({
   unconfirmed: new Set(),
   followedAt: ticks(0),
   incarnations: new Map(),
+  returns: new Map(),
   proposedAt: new Map(),
   decidableAt: null
 })

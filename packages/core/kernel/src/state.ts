@@ -143,6 +143,8 @@ interface FailureObservation extends FailureReports {
   followedAt: Ticks
   /** Leader: the incarnations that unreachable members use now. */
   readonly incarnations: Map<NodeId, number>
+  /** Members that have returned lately, with the number of their agent's start (membership/returns.ts). */
+  readonly returns: Map<NodeId, { readonly boot: number, readonly until: Ticks }>
   /** Unreachable members, and since when this node has known it (membership/failure-age.ts). */
   readonly knownFailures: Map<NodeId, KnownFailure>
 }

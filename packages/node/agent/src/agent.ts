@@ -36,7 +36,9 @@ import { Runtime } from './runtime/runtime.ts'
 import { SecretService } from './secrets/service.ts'
 import { readSettings, type Settings } from './settings.ts'
 import { closeAll, closeStorage, isFrozen, isRemoval, recordRemoval, SHUTDOWN_MS, stopRoles } from './shutdown.ts'
+import { LeaderContact } from './status/leader-contact.ts'
 import type { LocalNode } from './status/local-node.ts'
+import { CommitSaver } from './storage/commit-saver.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
 import { openStorage, type Storage, writeCommitted } from './storage/startup-recovery.ts'
 import { VERSION } from './version.ts'
@@ -71,6 +73,8 @@ export class Agent {
   readonly #cron: CronLoader
   readonly #monitor: Monitor
   readonly #lastWords: LastWords
+  readonly #leaderContact: LeaderContact
+  readonly #commitSaver: CommitSaver
   readonly #usage: NodeUsage
   readonly #node: LocalNode
   readonly #lite: LiteSocket
@@ -138,10 +142,12 @@ export class Agent {
     this.#cron = new CronLoader(context)
     this.#factCollector = new FactCollector({ log, publish: facts => this.#runtime.feed({ type: 'publish', facts }) })
     this.#usage = new NodeUsage(calls, directory.path)
+    this.#leaderContact = new LeaderContact(context)
+    this.#commitSaver = new CommitSaver(directory.path, parts.storage, this.#runtime.appliedIndex)
     this.#node = createLocalNode({
       ...parts, kernel, runtime: this.#runtime, feed: kernel.feed, addresses: this.#addresses, monitor: this.#monitor,
       roles: this.#roles, processes: this.#processes, cron: this.#cron, secrets: this.#secrets,
-      calls, nat, usage: this.#usage, stop: reason => void this.stop(reason)
+      calls, nat, usage: this.#usage, leaderContact: this.#leaderContact, stop: reason => void this.stop(reason)
     })
     this.#lite = new LiteSocket(this.#node, log)
   }
@@ -224,6 +230,8 @@ export class Agent {
   #startServices (): void {
     this.#monitor.start()
     this.#usage.start()
+    this.#commitSaver.start()
+    this.#leaderContact.start()
     this.#factCollector.start()
     this.#diskStamp.start()
     this.#roles.start()
@@ -272,10 +280,12 @@ export class Agent {
       ['host facts and jobs', () => { this.#addresses.stop(); this.#factCollector.stop(); this.#cron.stop() }],
       ['monitor', () => this.#monitor.stop()],
       ['disk stamp', () => this.#diskStamp.stop()],
+      ['leader contact', () => this.#leaderContact.stop()],
       ['usage', () => this.#usage.stop()],
       ['roles', () => { this.#secrets.stop(); return this.#roles.stop('stopping') }],
       ['processes', () => this.#processes.stop()],
       ['network and kernel', () => this.#runtime.stop()],
+      ['commit saver', () => this.#commitSaver.stop()],
       ['commit index', () => writeCommitted(storage, this.#runtime.appliedIndex.value)],
       ['storage', () => closeStorage(directory, storage)],
       ['trace', () => switches.close()]
@@ -304,6 +314,8 @@ export class Agent {
     if (this.#isAborted) return
     this.#isAborted = true
     this.#runtime.halt()
+    this.#leaderContact.stop()
+    void this.#commitSaver.stop()
     this.#parts.log.fatal({ error: error.message }, event)
     printError(error)
     // The text of a bug may contain anything, and an alert would carry it outside.

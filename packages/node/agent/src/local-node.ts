@@ -25,6 +25,7 @@ import type { RoleLoader } from './roles/loader.ts'
 import type { Runtime } from './runtime/runtime.ts'
 import type { SecretService } from './secrets/service.ts'
 import type { Settings } from './settings.ts'
+import type { LeaderContact } from './status/leader-contact.ts'
 import type { AgentStatus, LocalNode } from './status/local-node.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
 import type { Storage } from './storage/startup-recovery.ts'
@@ -53,6 +54,7 @@ export interface LocalNodeParts {
   readonly secrets: SecretService
   readonly switches: DebugSwitches
   readonly calls: PeerCalls
+  readonly leaderContact: LeaderContact
   readonly usage: LocalNode['usage']
   readonly stop: (reason: string) => void
 }
@@ -65,7 +67,8 @@ export function createLocalNode (parts: LocalNodeParts): LocalNode {
     now: () => runtime.wallClock.now(), view: () => runtime.view(),
     clusterStatus: () => ({
       ...clusterStatus(kernel), appliedIndex: kernel.control.appliedIndex, phase: kernel.phase,
-      shutOut: shutOutReporter(kernel) !== null, isLogFull: wal.full() !== null
+      shutOut: shutOutReporter(kernel) !== null, isLogFull: wal.full() !== null,
+      earlierAgeMs: parts.leaderContact.earlierAgeMs
     }),
     votersShortOfSpace: () => votersShortOfSpace(kernel),
     control: () => runtime.control(),

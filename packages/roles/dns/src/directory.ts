@@ -13,6 +13,7 @@ import { ChallengeRecords } from './challenges/records.ts'
 import { LOGGED_GUESTS } from './compat.ts'
 import type { Config } from './config.ts'
 import type { HostVersion } from './queries/status-records.ts'
+import { mayReport, Reports } from './startup/reports.ts'
 import { type Host, SERVERS, serialsOf, serverOf, staticRecordOf } from './view.ts'
 import { keyOf, type Name, type NameKey, nameText, parseName } from './wire/name.ts'
 import { ZoneBuilder, type ZoneChange } from './zone/builder.ts'
@@ -33,6 +34,7 @@ export interface DirectoryChange {
 
 export class Directory implements StateTracker<View> {
   readonly challenges: ChallengeRecords
+  readonly reports = new Reports()
   readonly #config: Config
   readonly #apexes: Apexes
   readonly #builder: ZoneBuilder
@@ -68,6 +70,7 @@ export class Directory implements StateTracker<View> {
   get problemCount (): number { return this.#builder.problemCount }
   get self (): string { return this.#self.name }
   get degraded (): boolean { return this.#degraded }
+  get nodeAddresses (): readonly string[] { return [...this.#members.values()].flatMap(addressesOf) }
   /** All hosts, sorted by name. */
   get hosts (): readonly Host[] {
     return [...this.#hosts.values()].sort((one, other) => one.name < other.name ? -1 : 1)
@@ -84,13 +87,27 @@ export class Directory implements StateTracker<View> {
    * services one by one, so its own report of services never counts as complete.
    */
   get hasAllReports (): boolean {
-    const reports = Object.entries({
-      [SERVICES]: this.#services, [SERVERS]: this.#servers, [GUEST_NETWORKS.name]: this.#guests
-    })
     return [...this.#members.values()].every(({ id, reachable, publishes = [] }) => {
       if (id === this.#self.id && publishes.includes(SERVICES)) return false
-      return !reachable || reports.every(([topic, origins]) => origins.has(id) || !publishes.includes(topic))
+      return !reachable || publishes.every(topic => this.reports.hasReceived({ topic, origin: id }))
     })
+  }
+
+  /** Use saved reports of the nodes that have not reported yet. */
+  restore (saved: readonly FeedRow[]): void {
+    this.#updateFeeds({ put: this.reports.restore(saved), drop: [] })
+    this.#dropOutdated()
+  }
+
+  /** Stop using saved reports, by default all of them. @returns whether there were any */
+  dropRestored (isOutdated: (row: FeedRow) => boolean = () => true): boolean {
+    const drop = this.reports.dropRestored(isOutdated)
+    this.#updateFeeds({ put: [], drop })
+    return drop.length > 0
+  }
+
+  #dropOutdated (): void {
+    this.dropRestored(({ origin, topic }) => !mayReport(this.#members.get(origin), topic, this.#self.id))
   }
 
   apply ({ members, resources, feeds, capabilities }: StateChanges): void {
@@ -101,7 +118,9 @@ export class Directory implements StateTracker<View> {
       for (const id of this.#guests.keys()) this.#changedHosts.add(id)
     }
     this.#updateMembers(members)
+    this.reports.receive(feeds)
     this.#updateFeeds(feeds)
+    this.#dropOutdated()
     for (const id of resources.drop) {
       this.#changedRecords.set(id, null)
       this.challenges.drop(id)

@@ -6,7 +6,7 @@ import type { Config } from './config.ts'
 import { requireListenAddress } from './config-check.ts'
 import type { Directory } from './directory.ts'
 import { queryMetrics } from './monitoring/metrics.ts'
-import { notAnsweringProblem, secondaryProblems, serverProblems } from './monitoring/problems.ts'
+import { notAnsweringProblem, refusalProblems, secondaryProblems, serverProblems } from './monitoring/problems.ts'
 import { NameServer } from './name-server.ts'
 import { probePort } from './serving/port-probes.ts'
 
@@ -22,16 +22,19 @@ export class ServerHolder {
   problems (): readonly Problem[] {
     if (this.#server === null)
       return this.#failure === '' ? [] : [notAnsweringProblem(`the name server does not run: ${this.#failure}`)]
-    const { config: { zone }, directory, secondaries, updateStatus: update } = this.#server
+    const { config: { zone, clients }, directory, secondaries, refusals, counters, updateStatus: update } = this.#server
     const { failure } = this.#check
     const silence = failure === '' ? [] : [notAnsweringProblem(failure)]
     return [
       ...silence, ...serverProblems({ zone, leftOut: directory.problems, update }),
-      ...secondaryProblems(secondaries.stale)
+      ...secondaryProblems(secondaries.stale),
+      ...refusals.arePrevailing(counters, performance.now()) ? refusalProblems(clients) : []
     ]
   }
 
   async checkSecondaries (): Promise<void> { await this.#server?.checkSecondaries() }
+
+  renewReports (): void { this.#server?.renewReports() }
 
   async probe ({ self }: Pick<Context<Config>, 'self'>): Promise<void> {
     if (this.#server === null) return

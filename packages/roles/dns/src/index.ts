@@ -12,6 +12,7 @@ import { checkConfig } from './config-check.ts'
 import { Directory } from './directory.ts'
 import { ServerHolder } from './holder.ts'
 import { SECONDARIES_MS } from './monitoring/secondaries.ts'
+import { RENEW_MS } from './startup/reports-file.ts'
 import { SERVERS } from './view.ts'
 import { GUEST_RESOURCES } from './zone/guests.ts'
 import { lossesOf } from './zone/losses.ts'
@@ -53,11 +54,12 @@ export const role = defineRole({
   track: config => new Directory(config),
   checkResource: (row, { directory }) =>
     row.kind === DNS_RECORD.name ? directory.problemOf(row, holder.isServing) : null,
-  losses: (change, _view, config) => lossesOf(change, config),
+  losses: (change, { directory }, config) => lossesOf(change, config, directory.nodeAddresses),
   reconcile: async ({ directory }, context) => await holder.reconcile(directory, context),
   ready: () => holder.isReady,
   every: {
     probe: { ms: SelfCheck.EVERY_MS, run: async context => await holder.probe(context) },
+    reports: { ms: RENEW_MS, run: () => holder.renewReports() },
     secondaries: { ms: SECONDARIES_MS, run: async () => await holder.checkSecondaries() }
   },
   problems: () => holder.problems(),

@@ -15,7 +15,7 @@ import { type Config, plainName } from './config.ts'
 import { checkDriver, type Keys, readKeys, requireListenAddress } from './config-check.ts'
 import type { Directory } from './directory.ts'
 import { DynamicUpdateClient, type DynamicUpdateOptions, type DynamicUpdateStatus } from './dynamic-update/client.ts'
-import { Loading } from './loading.ts'
+import { Refusals } from './monitoring/refusals.ts'
 import { Secondaries } from './monitoring/secondaries.ts'
 import { type Counters, sumCounters } from './queries/counters.ts'
 import { Responder } from './queries/responder.ts'
@@ -23,13 +23,17 @@ import { type StatusChange, StatusTable, statusRecord } from './queries/status-r
 import { Listener } from './serving/listener.ts'
 import { NotifySender } from './serving/notify-sender.ts'
 import { updateOf } from './serving/worker-messages.ts'
+import { Loading } from './startup/loading.ts'
+import { RENEW_MS, ReportsFile, readReports } from './startup/reports-file.ts'
 import type { Key } from './tsig.ts'
 import { keyOf, type Name, nameText, parseName } from './wire/name.ts'
 import type { ZoneChange } from './zone/builder.ts'
 
 const SERIALS = 'serials.json'
+/** A reachable node that has not reported after so long with a quorum has nothing to report. */
+const RESTORED_MS_MAX = 120_000
 
-type RoleContext = Pick<Context<unknown>, 'again' | 'log' | 'publish' | 'report' | 'self'>
+type RoleContext = Pick<Context<unknown>, 'again' | 'log' | 'publish' | 'refresh' | 'report' | 'self'>
 
 export class NameServer {
   readonly config: Config
@@ -37,7 +41,11 @@ export class NameServer {
   readonly status = new StatusTable()
   readonly main: Name
   readonly secondaries: Secondaries
+  readonly refusals = new Refusals()
   readonly #context: RoleContext
+  readonly #reportsFile: ReportsFile
+  /** For how long the server has had a quorum without a break, as `renewReports` has seen it. */
+  #quorumMs = 0
   /** Null once the server knows the services. */
   #loading: Loading | null
   readonly #key: Key | null
@@ -60,7 +68,8 @@ export class NameServer {
     this.directory = directory
     this.main = parseName(config.zone) as Name
     this.#context = context
-    this.#loading = new Loading(directory)
+    this.#loading = new Loading(directory, context)
+    this.#reportsFile = new ReportsFile(directory.reports, context.log)
     this.#serials = serials
     this.#key = key
     const { transfer: { allow, notify: targets }, responsesPerSecond, clients } = config
@@ -93,6 +102,8 @@ export class NameServer {
     checkDriver(config)
     const listen = requireListenAddress(config, context.self.name)
     const server = new NameServer(config, directory, context, await readKeys(config), await readSerials())
+    directory.restore(readReports(context.self.id))
+    await server.#loading?.start()
     for (const { name, seq, addresses } of directory.hosts) server.status.hosts.set(name, { name, seq, addresses })
     server.update()
     try {
@@ -145,6 +156,13 @@ export class NameServer {
     await this.secondaries.check(zones.map(plainName), [serials, ...this.directory.otherSerials])
   }
 
+  /** Call it every `RENEW_MS`. */
+  renewReports (): void {
+    this.#quorumMs = this.status.isLoading || this.directory.degraded ? 0 : this.#quorumMs + RENEW_MS
+    if (this.#quorumMs > RESTORED_MS_MAX && this.directory.dropRestored()) this.#context.again(Date.now())
+    this.#reportsFile.renew()
+  }
+
   get port (): number { return this.#listener?.port ?? 0 }
   get counters (): Counters { return sumCounters([this.#responder.counts, ...this.#listener?.counts ?? []]) }
   /** State of the dynamic updates; null when none are configured. */
@@ -155,8 +173,9 @@ export class NameServer {
   /** Bring the zones up to date. @param forceNewSerials - also for zones that did not change */
   update (forceNewSerials = false): void {
     const { challenges } = this.directory
-    const endsLoading = this.#loading?.continues(this.#context) === false
+    const endsLoading = this.#loading?.continues() === false
     if (endsLoading) this.#loading = null
+    this.#reportsFile.save()
     // New serials clear the cached failures, and make the secondaries copy the zones.
     this.#commit(forceNewSerials || endsLoading)
     // Challenges are placed after the commit, because they are checked for conflicts with all other records.
@@ -174,7 +193,8 @@ export class NameServer {
       Math.max(Math.floor(steadyNow() / 1_000), (this.#serials.get(nameText(zone)) ?? 0) + 1), forceNewSerials)
     const status: StatusChange = {
       versions, degradedSince: degraded ? this.status.degradedSince ?? now : null,
-      changedAt: zones.length > 0 ? now : this.status.changedAt, isLoading: this.#loading !== null
+      changedAt: zones.length > 0 ? now : this.status.changedAt, isLoading: this.#loading !== null,
+      awaitsLeader: this.#loading?.awaitsLeader === true
     }
     this.status.apply(status)
     for (const { zone } of zones) this.#serials.set(nameText(zone.key), zone.serial)
@@ -206,7 +226,8 @@ export class NameServer {
     const { problemCount } = this.directory
     const problems = problemCount === 0 ? '' : `, ${problemCount} problems`
     const quorum = this.status.degradedSince === null ? '' : ', no quorum'
-    const loading = this.status.isLoading ? ', waiting for the services of the nodes' : ''
+    const awaited = this.status.awaitsLeader ? 'a leader' : 'the services of the nodes'
+    const loading = this.status.isLoading ? `, waiting for ${awaited}` : ''
     const names = `${this.config.zone} serial ${serial}, ${nodes?.size ?? 0} names`
     this.#context.report(`${names}, port ${this.port}${problems}${quorum}${loading}`)
   }
@@ -228,6 +249,8 @@ export class NameServer {
   }
 
   close (): void {
+    this.#loading?.close()
+    this.#reportsFile.close()
     this.#notifySender.close()
     this.#challengeReports.close()
     this.#updateClient?.close()

@@ -1,17 +1,20 @@
 /** A name server that starts denies no name that it cannot know yet, and the end of an update does not close it. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
+import { rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { FeedRow, MemberRow, ResourceRow, RoleState } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
 import t, { type Test } from 'tap'
+import { until } from '../../../../test/support/until.ts'
 import { role } from '../src/index.ts'
 import { decode, encodeQuery } from './dns-messages.ts'
 import { UdpClient } from './knot.ts'
 import { useTemporaryDirectory } from './temporary-directory.ts'
 
 useTemporaryDirectory(t)
+t.beforeEach(() => rmSync('reports.json', { force: true }))
 
 const self = { id: 'a', name: 'a' }
 const member = (name: string, publishes: readonly string[], reachable = true): MemberRow =>
@@ -32,7 +35,9 @@ let nowMs = 0
 async function start (t: Test, state: Partial<RoleState>, over: object = {}): Promise<Harness> {
   t.capture(performance, 'now', () => nowMs)
   const config = { zone: 'hive.test', listen: '127.0.0.1:0', workers: 0, transfer: { allow: ['127.0.0.1'] }, ...over }
-  const cluster = harness(role, { config, self }).apply({ members, ...state }).grant()
+  const cluster = harness(role, { config, self }).apply({ members, ...state })
+  await cluster.degrade(state.degraded === true)
+  cluster.grant()
   t.teardown(async () => await cluster.stop())
   await cluster.settled()
   return cluster
@@ -130,3 +135,52 @@ t.test('a new fence closes no connection, and the loss of the role closes the po
   await nextTurn()
   await t.rejects(once(connect(port, '127.0.0.1'), 'connect'), { code: 'ECONNREFUSED' })
 })
+
+/** Leave the file of a server that knew the services `db` and `web`. */
+async function runEarlierServer (t: Test): Promise<void> {
+  await (await start(t, { feeds: [offer('b', 'db'), offer('c', 'web')] })).stop()
+}
+
+t.test('without a leader, a server answers from its file, denies nothing and transfers nothing', async t => {
+  await runEarlierServer(t)
+  const cluster = await start(t, { degraded: true }, { workers: 1 })
+  nowMs += 60_000
+  await cluster.grant().settled()
+  t.equal(await overUdp(cluster, 'web.service'), 'NOERROR aa')
+  for (const name of ['none.service', 'none.node', 'none']) t.equal(await overUdp(cluster, name), 'SERVFAIL', name)
+  t.equal(await overUdp(cluster, '_age', 'TXT'), 'NOERROR aa')
+  t.same(await transfers(cluster), ['SERVFAIL', 'SERVFAIL'])
+
+  await cluster.degrade(false)
+  await until('the contact with a leader', async () => await cluster.ask('query', { name: 'none.hive.test' })
+    .then(answer => Object(answer).rcode === 'NXDOMAIN'))
+  t.same(await transfers(cluster), ['SERVFAIL', 'SERVFAIL'], 'the wait for the nodes begins only now')
+  nowMs += 4_000
+  await cluster.grant().settled()
+  t.same(await transfers(cluster), ['NOERROR aa', 'NOERROR aa'])
+  t.equal(await overUdp(cluster, 'web.service'), 'NOERROR aa')
+})
+
+t.test('saved facts end when their node reports or is unreachable, and do not return with it', async t => {
+  await runEarlierServer(t)
+  const cluster = await start(t, {})
+  t.equal(await overUdp(cluster, 'db.service'), 'NOERROR aa')
+  const withoutC = members.with(2, member('c', ['services'], false))
+  await cluster.apply({ feeds: [offer('b', 'queue')], members: withoutC }).settled()
+  await cluster.apply({ members }).settled()
+  for (const name of ['db.service', 'web.service']) t.equal(await overUdp(cluster, name), 'NXDOMAIN aa', name)
+})
+
+const backdate = (minutes: number) => (): void => utimesSync('reports.json', 0, Date.now() / 1_000 - minutes * 60)
+const FILES = [
+  ['is used after 14 minutes of downtime', backdate(14), 'NOERROR aa'],
+  ['is discarded after 16 minutes of downtime', backdate(16), 'SERVFAIL'],
+  ['is ignored if it is damaged', () => writeFileSync('reports.json', '{"rows":[1'), 'SERVFAIL']
+] as const
+for (const [what, alter, expected] of FILES) {
+  t.test(`the file ${what}`, async t => {
+    await runEarlierServer(t)
+    alter()
+    t.equal(await overUdp(await start(t, { degraded: true }), 'web.service'), expected)
+  })
+}

@@ -1,12 +1,14 @@
 /**
  * The role `host`: service discovery. Each node registers its services, runs their health checks, and publishes the
- * results, which other roles such as `dns` use. It has no settings, and reads nothing from the log.
+ * results, which other roles such as `dns` use. It has no settings.
  */
 import { defineRole, SERVICES } from '@hivemind/role'
 import * as z from 'zod'
 import { asksOf } from './commands.ts'
+import { INSTANCE_IDS, selectView } from './compat.ts'
 import { LoopbackCheck } from './loopback-check.ts'
-import { serviceMetrics, serviceProblems } from './problems.ts'
+import { flappingProblems, serviceMetrics, serviceProblems } from './problems.ts'
+import { fullName } from './service.ts'
 import { RegistryHolder } from './service-registry.ts'
 
 const holder = new RegistryHolder()
@@ -19,18 +21,21 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue', // Services are published by feed, which needs no quorum.
   stallMs: 120_000,
-  performs: ['host.services/1'],
+  performs: ['host.services/1', INSTANCE_IDS],
   publishes: [SERVICES],
   config: z.strictObject({}),
-  select: ({ self }) => self.id,
+  select: selectView,
   losses: change => change.type === 'stop' && change.withAgent
-    ? holder.services.map(({ service }) => `stops offering the service ${service.name} of ${change.node} in DNS`)
+    ? holder.services.map(({ service }) => `stops offering the service ${fullName(service)} of ${change.node} in DNS`)
     : [],
-  reconcile: async (_id, context) => await holder.start(context),
-  problems: async ({ addresses, self }) =>
-    serviceProblems(await loopback.examine(holder.services, await addresses()), self.name),
+  reconcile: async (_view, context) => await holder.reconcile(context),
+  problems: async ({ addresses, self }) => [
+    ...serviceProblems(await loopback.examine(holder.services, await addresses()), self.name),
+    ...flappingProblems(holder.flapping, self.name)
+  ],
   metrics: () => serviceMetrics(holder.services),
   asks: asksOf(holder)
 })
 
+export { compat } from './compat.ts'
 export { problemTypes } from './problem-types.ts'

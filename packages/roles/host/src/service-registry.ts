@@ -4,17 +4,28 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Context, notFound, SERVICES } from '@hivemind/role'
 import { runProbe } from '@hivemind/system'
-import { factOf, type Health, initialHealth, nextHealth, SERVICES_MAX, type Service } from './service.ts'
+import { registeredMark, type View } from './compat.ts'
+import {
+  FLAPPING, factOf, fullName, type Health, type InstanceName, initialHealth, isFlapping, nextHealth, SERVICES_MAX,
+  type Service
+} from './service.ts'
 import { readServices, writeServices } from './services-file.ts'
 
-interface RegisteredService { readonly service: Service, health: Health, readonly cancel: AbortController }
+interface RegisteredService {
+  readonly service: Service
+  readonly cancel: AbortController
+  health: Health
+  /** The last times at which it went from passing to failing, by the monotonic clock. */
+  failedAtMs: readonly number[]
+}
 
-type RegistryContext = Pick<Context<unknown>, 'publish' | 'report' | 'signal' | 'log'>
+type RegistryContext = Pick<Context<unknown, View>, 'view' | 'publish' | 'report' | 'signal' | 'log'>
 
 /** A check that hangs must not keep the node's other services unpublished for longer. */
 const FIRST_CHECKS_MS = 3_000
 
 class ServiceRegistry {
+  /** By their full names. */
   readonly #services = new Map<string, RegisteredService>()
   readonly #context: RegistryContext
   /** The last write of the file; each one waits for the one before. */
@@ -42,16 +53,21 @@ class ServiceRegistry {
   async #publishWhenChecked (): Promise<void> {
     this.#firstChecks = Promise.withResolvers()
     const timer = setTimeout(this.#firstChecks.resolve, FIRST_CHECKS_MS)
-    this.#publish()
+    this.publish()
     await this.#firstChecks.promise
     clearTimeout(timer)
     this.#firstChecks = null
-    this.#publish()
+    this.publish()
   }
 
   /** All services with their health. */
   list (): ReadonlyArray<{ readonly service: Service, readonly health: Health }> {
     return [...this.#services.values()].map(({ service, health }) => ({ service, health }))
+  }
+
+  get flapping (): readonly Service[] {
+    return [...this.#services.values()].filter(({ failedAtMs }) => isFlapping(failedAtMs, performance.now()))
+      .map(({ service }) => service)
   }
 
   /**
@@ -60,24 +76,34 @@ class ServiceRegistry {
    * @returns the registration that it replaces
    */
   async register (service: Service): Promise<Service | undefined> {
-    const before = this.#services.get(service.name)?.service
+    const key = fullName(service)
+    const before = this.#services.get(key)?.service
     if (before === undefined && this.#services.size >= SERVICES_MAX)
       throw new Error(`this node has ${SERVICES_MAX} services already, which is the limit`)
-    await this.#write(all => [...all.filter(({ name }) => name !== service.name), service])
-    this.#services.get(service.name)?.cancel.abort()
+    await this.#write(all => {
+      const others = all.filter(one => fullName(one) !== key)
+      requireOwnEndpoint(service, others)
+      return [...others, service]
+    })
+    this.#services.get(key)?.cancel.abort()
     this.#start(service)
-    this.#publish()
+    this.publish()
     return before
   }
 
   /** @throws when there is no such service */
-  async deregister (name: string): Promise<void> {
-    const registered = this.#services.get(name)
-    if (registered === undefined) throw notFound(`there is no service "${name}" on this node`)
-    await this.#write(all => all.filter(one => one.name !== name))
+  async deregister (instance: InstanceName): Promise<void> {
+    const key = fullName(instance)
+    const registered = this.#services.get(key)
+    if (registered === undefined) {
+      const others = this.list().map(({ service }) => service).filter(({ name }) => name === instance.name)
+      const advice = others.length === 0 ? '' : `, only ${others.map(fullName).join(', ')}; --id selects an instance`
+      throw notFound(`there is no service "${key}" on this node${advice}`)
+    }
+    await this.#write(all => all.filter(one => fullName(one) !== key))
     registered.cancel.abort()
-    this.#services.delete(name)
-    this.#publish()
+    this.#services.delete(key)
+    this.publish()
   }
 
   #write (change: (all: readonly Service[]) => readonly Service[]): Promise<void> {
@@ -90,8 +116,8 @@ class ServiceRegistry {
 
   #start (service: Service): void {
     const health = initialHealth(service, Date.now())
-    const registered: RegisteredService = { service, health, cancel: new AbortController() }
-    this.#services.set(service.name, registered)
+    const registered: RegisteredService = { service, health, failedAtMs: [], cancel: new AbortController() }
+    this.#services.set(fullName(service), registered)
     if (service.check !== null) void this.#check(registered, service.check)
   }
 
@@ -102,25 +128,29 @@ class ServiceRegistry {
       if (signal.aborted) return
       const before = registered.health.state
       registered.health = nextHealth(registered.health, result, service, Date.now())
+      if (before === 'passing' && registered.health.state === 'failing')
+        registered.failedAtMs = [...registered.failedAtMs, performance.now()].slice(-FLAPPING.failures)
       if (registered.health.state !== before) this.#logChange(registered, before)
       await pause(service.intervalMs, undefined, { signal }).catch(() => {})
     }
   }
 
-  #logChange ({ service: { name }, health: { state, reason } }: RegisteredService, before: Health['state']): void {
+  #logChange ({ service, health: { state, reason } }: RegisteredService, before: Health['state']): void {
+    const name = fullName(service)
     const level = state === 'failing' ? 'warn' : 'info'
     this.#context.log(level, `service ${name} is ${state}`, { service: name, before, reason })
-    this.#publish()
+    this.publish()
   }
 
-  #publish (): void {
+  publish (): void {
     const rows = this.list()
     if (this.#firstChecks !== null) {
       if (rows.every(({ health }) => health.state !== 'unknown')) this.#firstChecks.resolve()
       return
     }
-    this.#context.publish(SERVICES, Object.fromEntries(
-      rows.map(({ service, health }) => [`service/${service.name}`, factOf(service, health)])))
+    this.#context.publish(SERVICES, Object.fromEntries(rows.map(({ service, health }) => [
+      `service/${fullName(service)}`, { ...factOf(service, health), ...registeredMark(service, this.#context.view) }
+    ])))
     const passing = rows.filter(({ health }) => health.state === 'passing').length
     this.#context.report(`${rows.length} services, ${passing} passing`)
   }
@@ -131,18 +161,28 @@ class ServiceRegistry {
   }
 }
 
+/** Balancers know an instance by its address and port, so they could not tell two with the same ones apart. */
+function requireOwnEndpoint ({ name, address, port, protocol }: Service, others: readonly Service[]): void {
+  const same = others.find(one =>
+    one.name === name && one.address === address && one.port === port && one.protocol === protocol)
+  if (same !== undefined)
+    throw new Error(`${fullName(same)} already has port ${port} on this node; deregister it, or choose another port`)
+}
+
 /** Keeps the registry for as long as this node holds the role. */
 export class RegistryHolder {
   #registry: ServiceRegistry | null = null
 
-  async start (context: RegistryContext): Promise<void> {
-    if (this.#registry !== null) return
+  async reconcile (context: RegistryContext): Promise<void> {
+    if (this.#registry !== null) return this.#registry.publish()
     this.#registry = await ServiceRegistry.start(context)
     context.signal.addEventListener('abort', () => { this.#registry = null }, { once: true })
   }
 
   /** The list is empty until the services are loaded. */
   get services (): ReturnType<ServiceRegistry['list']> { return this.#registry?.list() ?? [] }
+
+  get flapping (): readonly Service[] { return this.#registry?.flapping ?? [] }
 
   /** @throws until the services are loaded */
   get registry (): ServiceRegistry {

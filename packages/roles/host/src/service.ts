@@ -37,6 +37,8 @@ export type Check = z.output<typeof check>
 
 export const service = z.strictObject({
   name: label,
+  /** Tells apart several instances of the service on this node. */
+  id: label.optional(),
   port,
   /** Its address; by default that of the node. */
   address: z.string().refine(text => ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address').optional(),
@@ -53,6 +55,11 @@ export const service = z.strictObject({
 export type Service = z.output<typeof service>
 export const services = z.array(service).max(SERVICES_MAX)
 
+export type InstanceName = Pick<Service, 'name' | 'id'>
+
+/** `shop`, or `shop/blue` for an instance with an ID. It is unique on a node. */
+export const fullName = ({ name, id }: InstanceName): string => id === undefined ? name : `${name}/${id}`
+
 /** What a registration loses when another one replaces it, in words. */
 export const droppedParts = (before: Service, after: Service): readonly string[] => [
   ...before.check !== null && after.check === null ? ['the health check'] : [],
@@ -65,7 +72,7 @@ export interface Health {
   readonly state: 'unknown' | 'passing' | 'failing'
   /** Results in a row that contradict the state. */
   readonly against: number
-  /** Result of the last check, one line. */
+  /** Result of the last check, one line. While the state is `failing`, it is that of the last failure. */
   readonly reason: string
   /** Whether that result suggests that the check lacks a header. */
   readonly needsHeader?: true
@@ -89,14 +96,22 @@ export function nextHealth (
   if (state === health.state) return { state, against: 0, ...last, since }
   const against = health.against + 1
   const enough = health.state === 'unknown' || against >= (ok ? rise : fall)
-  return enough ? { state, against: 0, ...last, since: now } : { state: health.state, against, ...last, since }
+  if (enough) return { state, against: 0, ...last, since: now }
+  return ok ? { ...health, against } : { state: health.state, against, ...last, since }
 }
+
+/** A check flaps if it has gone from passing to failing so often within so many minutes. */
+export const FLAPPING = { failures: 3, minutes: 5 } as const
+
+/** @param failedAtMs - when the check went from passing to failing, the latest last */
+export const isFlapping = (failedAtMs: readonly number[], nowMs: number): boolean =>
+  nowMs - (failedAtMs.at(-FLAPPING.failures) ?? -Infinity) < FLAPPING.minutes * 60_000
 
 /** Input of the request `list`. */
 export const listInput = z.strictObject({ selector: z.string().max(2_048).default('') })
 
 /**
- * Select services by their tags, and by name, protocol and health.
+ * Select services by their tags, and by name, ID, protocol and health.
  *
  * @throws {HivemindError} HIVE_SELECTOR
  */
@@ -104,9 +119,9 @@ export function selectServices<Row extends { readonly service: Service, readonly
   rows: readonly Row[], text: string
 ): readonly Row[] {
   const selector = parseSelector(text)
-  return rows.filter(({ service: { name, protocol, tags }, health }) => selects(
-    selector, { ...Object.fromEntries(tags.map(tag => [tag, ''])), name, protocol, health: health.state }
-  ))
+  return rows.filter(({ service: { name, id, protocol, tags }, health }) => selects(selector, {
+    ...Object.fromEntries(tags.map(tag => [tag, ''])), name, ...id && { id }, protocol, health: health.state
+  }))
 }
 
 /**

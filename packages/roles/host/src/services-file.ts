@@ -6,23 +6,23 @@
  * refuse all services of the node.
  */
 
-import { readIfAny, replaceFile } from '@hivemind/system'
+import { isOutOfSpace, readIfAny, replaceFile } from '@hivemind/system'
 import * as z from 'zod'
-import { checkHeaders, type Service, services } from './service.ts'
+import { checkHeaders, fullName, type Service, services } from './service.ts'
 
 const FILE = 'services.json'
 const HEADERS_FILE = 'check-headers.json'
 
-/** Headers count only for the URL that they were given with. */
+/** Headers count only for the URL that they were given with. `name` includes the ID. */
 const savedHeaders = z.array(z.object({ name: z.string(), url: z.string(), headers: checkHeaders }))
 
 /** @throws {Error} when a file exists and is invalid; it is not overwritten */
 export async function readServices (): Promise<readonly Service[]> {
   const saved = readList(HEADERS_FILE, savedHeaders)
   return readList(FILE, services).map(service => {
-    const { name, check } = service
+    const { check } = service
     if (check?.type !== 'http') return service
-    const { headers } = saved.find(one => one.name === name && one.url === check.url) ?? {}
+    const { headers } = saved.find(one => one.name === fullName(service) && one.url === check.url) ?? {}
     return headers === undefined ? service : { ...service, check: { ...check, headers } }
   })
 }
@@ -34,12 +34,20 @@ function readList<Item> (file: string, schema: z.ZodType<Item[]>): readonly Item
 }
 
 export async function writeServices (all: readonly Service[]): Promise<void> {
-  const headers = all.flatMap(({ name, check }) =>
-    check?.type === 'http' && check.headers !== undefined ? [{ name, url: check.url, headers: check.headers }] : [])
+  const headers = all.flatMap(({ check, ...service }) => check?.type === 'http' && check.headers !== undefined
+    ? [{ name: fullName(service), url: check.url, headers: check.headers }]
+    : [])
   if (headers.length > 0 || readIfAny(HEADERS_FILE) !== null) await writeList(HEADERS_FILE, headers)
   await writeList(FILE, all.map(service =>
     service.check?.type === 'http' ? { ...service, check: { ...service.check, headers: undefined } } : service))
 }
 
-const writeList = async (file: string, list: readonly object[]): Promise<void> =>
-  await replaceFile(file, `${JSON.stringify(list, null, 2)}\n`)
+async function writeList (file: string, list: readonly object[]): Promise<void> {
+  try {
+    await replaceFile(file, `${JSON.stringify(list, null, 2)}\n`)
+  } catch (cause) {
+    if (!isOutOfSpace(cause)) throw cause
+    throw new Error(`the disk of ${process.cwd()} is full, so the services of this node stay as they were; ` +
+      'free some space, and try again', { cause })
+  }
+}

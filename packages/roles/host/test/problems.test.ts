@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer } from 'node:net'
 import t from 'tap'
 import { LoopbackCheck } from '../src/loopback-check.ts'
 import { serviceProblems } from '../src/problems.ts'
-import { type Health, initialHealth, nextHealth, service } from '../src/service.ts'
+import { type Health, initialHealth, isFlapping, nextHealth, service } from '../src/service.ts'
 
 const server = createServer(socket => socket.destroy()).listen(0, '127.0.0.1')
 await once(server, 'listening')
@@ -72,4 +72,16 @@ t.test('a server that moves to 127.0.0.1 is found at the next look, and is left 
   await once(moving.close(), 'close')
   await once(moving.listen(port, '127.0.0.1'), 'listening')
   t.equal((await look())[0]?.refusedAt, '127.0.0.2')
+})
+
+t.test('a recovering check is reported with its last failure', async t => {
+  const shop = service.parse({ name: 'shop', port, check: { type: 'tcp', port } })
+  const failed = nextHealth(initialHealth(shop, 0), { ok: false, reason: 'HTTP 503' }, shop, 1)
+  const health = nextHealth(failed, { ok: true, reason: 'HTTP 200' }, shop, 2)
+  t.equal(serviceProblems([{ service: shop, health, refusedAt: null }], 'a')[0]?.cause,
+    'service shop on a fails its check: HTTP 503')
+})
+
+t.test('a check flaps while three of its failures began in the last five minutes', async t => {
+  t.same([isFlapping([1, 2], 3), isFlapping([1, 2, 3], 300_000), isFlapping([1, 2, 3], 300_001)], [false, true, false])
 })

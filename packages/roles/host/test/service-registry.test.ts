@@ -84,6 +84,40 @@ t.test('headers of a check survive a restart, outside the file that release 0.1.
   await cluster.stop()
 })
 
+t.test('instances with IDs have their own facts and headers, also after a restart', async t => {
+  const cluster = harness(role).grant()
+  await cluster.settled()
+  const web = createHttp(({ headers }, response) => { response.writeHead(headers.host === 'one' ? 200 : 400).end() })
+  await new Promise<void>(resolve => { web.listen(0, '127.0.0.1', () => resolve()) })
+  t.teardown(() => web.close())
+  const check = { type: 'http', url: `http://127.0.0.1:${(web.address() as AddressInfo).port}/` }
+  await cluster.ask('register', { name: 'api', port: 80 })
+  for (const [id, port] of [['one', 81], ['two', 82]] as const)
+    await cluster.ask('register', { name: 'api', id, port, check: { ...check, headers: [`Host: ${id}`] } })
+  await t.rejects(cluster.ask('register', { name: 'api', id: 'three', port: 81 }), /api\/one already has port 81/)
+  cluster.restart()
+  await cluster.settled()
+  t.same(['api', 'api/one', 'api/two', 'api/three'].map(name => published(cluster)[`service/${name}`]?.health),
+    ['passing', 'passing', 'failing', undefined])
+  await cluster.ask('deregister', { name: 'api' })
+  await t.rejects(cluster.ask('deregister', { name: 'api' }), /only api\/one, api\/two; --id selects/)
+  for (const id of ['one', 'two']) await cluster.ask('deregister', { name: 'api', id })
+  await cluster.stop()
+})
+
+t.test('IDs and the mark of registered services wait until the upgrade from 0.1.6 is finished', async t => {
+  const cluster = harness(role).apply({ capabilities: ['host.services/1'] }).grant()
+  await cluster.settled()
+  await t.rejects(cluster.ask('register', { name: 'api', id: 'one', port: 81 }), /hivemind upgrade finish/)
+  t.notOk('service/api/one' in published(cluster))
+  await cluster.ask('register', { name: 'api', port: 80 })
+  t.notMatch(published(cluster)['service/api'], { registered: true })
+  await cluster.apply({ capabilities: role.manifest.performs }).settled()
+  t.match(published(cluster)['service/api'], { registered: true })
+  await cluster.ask('deregister', { name: 'api' })
+  await cluster.stop()
+})
+
 t.test('services are selected by their tags and their fields', async t => {
   const cluster = harness(role).grant()
   await cluster.settled()

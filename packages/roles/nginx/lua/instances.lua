@@ -61,6 +61,23 @@ local function replace(update)
   shared:set('index', update.index)
 end
 
+local function boot_id()
+  local file = io.open('/proc/sys/kernel/random/boot_id', 'r')
+  if not file then return '' end
+  local id = file:read('*l')
+  file:close()
+  return id
+end
+
+--- Drops the instances of this node, whose checks date from before the boot. A unix socket has no port and no check.
+local function drop_own(update)
+  for _, instances in pairs(update.pools) do
+    for index = #instances, 1, -1 do
+      if instances[index].node == update.node and instances[index].port ~= 0 then table.remove(instances, index) end
+    end
+  end
+end
+
 --- Reads the file when nginx starts. A reload keeps what is in memory.
 function M.load()
   if shared:get('index') then return end
@@ -71,6 +88,7 @@ function M.load()
   if not update then return ngx.log(ngx.ERR, FILE, ' is damaged; waiting for the role to send the instances') end
   -- Any process of the role knows better: the machine may have restarted since, and `writer` begun again.
   update.writer, update.index = 0, 0
+  if update.boot and update.boot ~= boot_id() then drop_own(update) end
   local _, problem = replace(update)
   if problem then ngx.log(ngx.ERR, FILE, ': ', problem) end
 end

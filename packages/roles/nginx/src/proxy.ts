@@ -10,6 +10,7 @@ import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isStream, publishFacts, ROUTE, ROUTE_KEY_PREFIX, ROUTES } from '@hivemind/contracts'
 import type { Metric, Problem } from '@hivemind/role'
+import { isOutOfSpace } from '@hivemind/system'
 import { clusterMetrics, clusterProblems } from './clusters/monitoring.ts'
 import { OtherClusters } from './clusters/other-clusters.ts'
 import { hasLegacyManifest, ROUTE_FORMAT } from './compat.ts'
@@ -109,9 +110,21 @@ export class WebProxy {
   #settings: Settings | null = null
   #hasStarted = false
   #nginxVersion = ''
+  /** Whether a full disk keeps nginx from getting the present routes, passwords or certificates. */
+  #lacksSpace = false
 
   async reconcile (view: View, context: ProxyContext): Promise<void> {
-    await this.#watch.noteObstacle(this.#reconcile(view, context))
+    this.#instances.node = context.self.name
+    try {
+      await this.#watch.noteObstacle(this.#reconcile(view, context))
+    } catch (error) {
+      if (isOutOfSpace(error)) {
+        this.#lacksSpace = true
+        this.#report(context)
+        await this.#offer(context)
+      }
+      throw error
+    }
   }
 
   async #reconcile (view: View, context: ProxyContext): Promise<void> {
@@ -143,6 +156,7 @@ export class WebProxy {
       await this.#load(view, context, settings)
       await this.#renew(context, settings)
     } finally { clearInterval(timer) }
+    this.#lacksSpace = false
     await this.send(context)
     await this.#offer(context)
     this.#bucketProblem = await this.#bucketKeys.send(context, (await program.status()).pid)
@@ -154,7 +168,9 @@ export class WebProxy {
   }
 
   /** Why clients are better off at another balancer; empty if this one serves on all its ports. */
-  get #outage (): string { return this.#watch.failure || this.#https.outage }
+  get #outage (): string {
+    return this.#watch.failure || this.#https.outage || (this.#lacksSpace ? 'its disk is too full for a change' : '')
+  }
 
   /** A balancer with an outage or behind NAT becomes a standby, so it stays in DNS only if no other is better. */
   async #offer ({ config, self, serve, view }: ProxyContext): Promise<void> {
@@ -224,6 +240,9 @@ export class WebProxy {
   /** Follow what changes instances without changing the view: probes, time limits, tests and names of servers. */
   async checkInstances (context: ProxyContext): Promise<void> {
     if (!this.#hasStarted) return
+    this.#instances.save()
+    // A reconcile that has failed is repeated only after a pause, for which changed instances must not wait.
+    if (this.#lacksSpace) await this.send(context)
     if (this.own.isWaiting) {
       this.own.update(context.view)
       await this.send(context)

@@ -80,6 +80,8 @@ export interface View extends Certificates {
   readonly ownServices: readonly Instance[]
   /** The addresses at which guests of this node offer services. */
   readonly ownGuests: readonly string[]
+  /** All services that a node offers, healthy or not. */
+  readonly serviceNames: readonly string[]
   /** The floating addresses of the cluster. */
   readonly floating: readonly string[]
   /** Services that the role `fleet` scales; null if it needs no report. */
@@ -138,7 +140,8 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
       return kind === ROUTE.name && application !== undefined ? [[id, { application, service }]] : []
     })),
     ownServices: offers.filter(({ node }) => node === state.self.name).map(instanceOf),
-    ownGuests: offers.filter(({ node, name }) => node === state.self.name && name !== node).map(({ host }) => host),
+    ownGuests: offers.filter(({ node, isGuest }) => node === state.self.name && isGuest).map(({ host }) => host),
+    serviceNames: [...new Set(all.map(({ service }) => service))].sort(),
     floating: readRows(ADDRESS_IP, state.resources).map(({ definition }) => definition.ip).sort(),
     unknownNodes: missing(state, SERVICES)
       .filter(({ at, name }) => at === null && agents[name]?.isReachable === true).map(({ name }) => name).sort(),

@@ -8,13 +8,16 @@
  */
 import { readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
-import { replaceFileSync } from '@hivemind/system'
+import { replaceIfSpace } from '@hivemind/system'
 import { makeSessionDirectory } from './ssh-proxy/accounting/journal.ts'
 import { serveRequests } from './ssh-proxy/gate/control-socket.ts'
 import { Gate, log } from './ssh-proxy/gate/gate.ts'
 import {
   digestOf, FILES, LISTENER_VERSION, type ListenerSettings, type ListenerState, readState, THIS_BOOT
 } from './ssh-proxy/sessions.ts'
+
+/** How soon a state that did not fit on the disk is written again. */
+const SAVE_AGAIN_MS = 1_000
 
 class Listener {
   readonly gate = new Gate(() => this.#save())
@@ -23,6 +26,7 @@ class Listener {
   #served: ListenerSettings | null = null
   #applied = ''
   #problem = ''
+  #nextSave: NodeJS.Timeout | undefined
 
   /** Read the files, end what they do not permit any more, and listen where they say. */
   apply (): void {
@@ -80,11 +84,14 @@ class Listener {
       pid: process.pid, boot: THIS_BOOT, version: LISTENER_VERSION, applied: this.#applied, problem: this.#problem,
       connections: this.gate.connections
     }
-    replaceFileSync(FILES.state, JSON.stringify(state), { durable: false })
+    clearTimeout(this.#nextSave)
+    const isSaved = replaceIfSpace(FILES.state, JSON.stringify(state))
+    if (!isSaved) this.#nextSave = setTimeout(() => this.#save(), SAVE_AGAIN_MS)
   }
 }
 
 const listener = new Listener()
+process.stdout.on('error', () => {}) // It is a file, and a full disk must not end the listener.
 process.on('SIGUSR1', () => {}) // Node would open a debugger.
 process.on('SIGHUP', () => listener.apply())
 process.on('SIGTERM', () => {

@@ -7,6 +7,7 @@
 import { hivemind, type RaisedProblem, remedyText, type Step, step } from '@hivemind/base/problems'
 import { type SHARED_TYPES, sharedProblem } from './health/problem-types.ts'
 import type { Member } from './routes/cluster/members.ts'
+import type { ServiceInstance } from './routes/monitoring/metrics.ts'
 import type { ClusterProblem, ProblemGroup, ProblemSummary } from './routes/monitoring/problems.ts'
 import type { Status } from './routes/monitoring/status.ts'
 import type { Meta } from './schemas/envelope.ts'
@@ -35,6 +36,14 @@ export interface Verdict {
   readonly reasons: readonly Reason[]
 }
 
+/** An instance without the reason for its health, which may quote the URL or the output of its check. */
+export type LiteInstance =
+  Pick<ServiceInstance, 'service' | 'instance' | 'node' | 'address' | 'port' | 'protocol' | 'health'>
+
+export const liteInstance = (
+  { service, instance, node, address, port, protocol, health }: LiteInstance
+): LiteInstance => ({ service, ...instance !== undefined && { instance }, node, address, port, protocol, health })
+
 /** What an agent shows to every account on its machine, for `hivemind-lite`: a fixed part of its status and members. */
 export interface LiteSummary {
   readonly status: Pick<Status, 'name' | 'epoch' | 'appliedIndex'> & {
@@ -48,6 +57,8 @@ export interface LiteSummary {
   readonly nodes: ReadonlyArray<
     Pick<Member, 'name' | 'condition' | 'stopped' | 'shutOut' | 'sinceMs' | 'raft' | 'addresses' | 'roles'>
   >
+  /** They are `complete` if a voter has listed them. Agents before release 0.1.7 send none. */
+  readonly services?: { readonly items: readonly LiteInstance[], readonly complete: boolean }
   readonly meta: Meta
 }
 

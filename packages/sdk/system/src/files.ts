@@ -41,6 +41,25 @@ export function replaceFileSync (
   if (durable) syncDirectory(dirname(path))
 }
 
+/** Whether a write has failed because the disk, or the quota of the account, is used up. */
+export const isOutOfSpace = (error: unknown): boolean =>
+  error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
+
+/**
+ * Replace a file that only helps the next start, so that a full disk must not stop its writer. It is not flushed.
+ *
+ * @returns false if there was no space; the old content then stays
+ */
+export function replaceIfSpace (path: string, content: Content, options: Pick<ReplaceOptions, 'mode'> = {}): boolean {
+  try {
+    replaceFileSync(path, content, { ...options, durable: false })
+    return true
+  } catch (error) {
+    if (isOutOfSpace(error)) return false
+    throw error
+  }
+}
+
 /** The last call for each path that has not ended. */
 const replacing = new Map<string, Promise<void>>()
 

@@ -9,8 +9,8 @@ export { ANSWER_MS, ConnectProbes, type Endpoint, firstAnswer, localAddressFor, 
 export { onDisk } from './copy/names.ts'
 export { lastLines, quoteError, quoteOutput } from './evidence.ts'
 export {
-  expectWritable, type ReplaceOptions, readIfAny, removeDurably, renameDurably, replaceFile, replaceFileSync,
-  syncDirectory, syncFile
+  expectWritable, isOutOfSpace, type ReplaceOptions, readIfAny, removeDurably, renameDurably, replaceFile,
+  replaceFileSync, replaceIfSpace, syncDirectory, syncFile
 } from './files.ts'
 export { AnonymousConnections } from './listeners/anonymous-connections.ts'
 export { logTime, mergeByTime } from './log-order.ts'

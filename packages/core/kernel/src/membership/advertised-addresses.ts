@@ -27,6 +27,7 @@ import { proposeAsLeader } from '../proposals/proposals.ts'
 import type { Kernel } from '../state.ts'
 import { fence } from './eviction.ts'
 import { stepFailureDetector } from './failure-detector.ts'
+import { stepFeed } from './feeds.ts'
 import { countRefusedFrame } from './peer-authorization.ts'
 import { admittedPeers } from './peers.ts'
 
@@ -77,6 +78,8 @@ export function changeAddresses (
   kernel.boot = boot
   // Peers may have seen the incarnation of a copy, and would ignore all refutations below it.
   kernel.swim.incarnation = Math.max(kernel.swim.incarnation, firstIncarnation(boot))
+  // Otherwise the facts of its roles would count as outdated whenever this node returns (returns.ts).
+  for (const feed of kernel.topics.values()) stepFeed(kernel, feed, { type: 'renumbered', boot }, effects)
   kernel.listen = addresses
   kernel.advertised.delete(kernel.self)
   if (kernel.joining !== null) kernel.joining.plan = { ...kernel.joining.plan, listen: addresses }

@@ -20,6 +20,7 @@ import { stepFailureDetector } from '../membership/failure-detector.ts'
 import { returnKey } from '../membership/failure-reports.ts'
 import { updateFeedMembers, updateTopics } from '../membership/feeds.ts'
 import { keepLeavingPeer, updatePeers } from '../membership/peers.ts'
+import { recordReturn } from '../membership/returns.ts'
 import { answerFromLog } from '../proposals/answers.ts'
 import { watchJoin } from '../proposals/never-ready.ts'
 import { completeEntry } from '../proposals/proposals.ts'
@@ -47,6 +48,7 @@ export function applyEntries (kernel: Kernel, entries: readonly Entry[], effects
     if (outcome.error === null) {
       recordSuccessions(kernel, envelope, successions)
       recordResignation(kernel, envelope)
+      recordReturn(kernel, envelope)
     }
     if (kernel.joining !== null) checkAppliedState(kernel, effects)
     completeEntry(kernel, entry, outcome, effects)

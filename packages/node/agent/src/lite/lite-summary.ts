@@ -16,7 +16,8 @@ const PUBLIC_RULES: ReadonlySet<Reason['rule']> =
   new Set(['fenced', 'joining', 'repairing', 'unreachable', 'few-voters', 'incomplete', 'stale'])
 
 export async function liteSummary (node: LocalNode): Promise<LiteSummary> {
-  const problems = await problemSummary({ node, deadlineMs: DEADLINE_MS })
+  const [problems, services] =
+    await Promise.all([problemSummary({ node, deadlineMs: DEADLINE_MS }), node.monitor.records.instances(DEADLINE_MS)])
   const status = statusOf({ node })
   const { name, cluster, epoch, leader, appliedIndex, quorum, members, agent: { tickMs } } = status
   const { index, consistency, stale, ageMs, degraded, shutOut } = metaOf({ node, tickMs })
@@ -37,6 +38,7 @@ export async function liteSummary (node: LocalNode): Promise<LiteSummary> {
       name, condition, stopped, sinceMs: conditionTicks * tickMs, raft, addresses: [...addresses],
       roles: rolesHeldBy(node.control(), id), ...shutOut && { shutOut }
     })),
+    services,
     meta: { epoch, index, consistency, stale, ageMs, degraded, leader: leader?.name ?? null, ...shutOut && { shutOut } }
   }
 }

@@ -21,9 +21,18 @@ export { keyOf }
 
 export const RANKS = { critical: 0, warning: 1, info: 2 } as const
 
-/** Worst first, and then oldest first. */
+/** Almost anything can fail because of these, and may be noticed sooner than they are. */
+const FUNDAMENTAL_TYPES = ['no-quorum', 'disk-full']
+
+function precedenceOf ({ role, type }: NodeProblem): number {
+  const place = role === '' ? FUNDAMENTAL_TYPES.indexOf(type) : -1
+  return place === -1 ? FUNDAMENTAL_TYPES.length : place
+}
+
+/** Worst first. Among equally severe problems, a lost quorum and full disks come first, and then the oldest. */
 export const byUrgency = (one: NodeProblem, other: NodeProblem): number =>
-  RANKS[one.severity] - RANKS[other.severity] || one.since - other.since || (keyOf(one) < keyOf(other) ? -1 : 1)
+  RANKS[one.severity] - RANKS[other.severity] || precedenceOf(one) - precedenceOf(other) ||
+  one.since - other.since || (keyOf(one) < keyOf(other) ? -1 : 1)
 
 /**
  * How long a finding must last to begin a problem, and be absent to end it. Both times are a little below a multiple of

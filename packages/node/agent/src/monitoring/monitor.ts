@@ -24,6 +24,7 @@ import { draftOf } from '../calls/drafts.ts'
 import { problemsForCaller, WITH_STEPS, withoutDebugSwitches } from '../compat.ts'
 import type { RefusedCopy } from '../copies/copy-guard.ts'
 import type { Rollback } from '../copies/disk-stamp.ts'
+import { SERVICES_TOPIC } from '../facts/topics.ts'
 import { WRITE_MS } from '../secrets/writes.ts'
 import { diskShortage } from '../storage/disk-full.ts'
 import type { CandidateCache } from './causes/candidate-cache.ts'
@@ -47,6 +48,7 @@ import { encodeProblems } from './problem-fact.ts'
 import { finding } from './problem-types/index.ts'
 import { DroppedEntries, oldLogFindings, splitFindings } from './recovery-findings.ts'
 import { RecoveryKeyCheck } from './recovery-key-findings.ts'
+import type { serviceFindings } from './services/service-findings.ts'
 import { VoterRecords } from './voter-records.ts'
 
 /** Reports on the roles that this node holds. */
@@ -101,6 +103,8 @@ export class Monitor {
   readonly #drainErrors = new DrainErrors()
   readonly #limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, 'utf8') : ''
   #causes: CandidateCache | null = null
+  /** It needs the SDK of roles, so it is loaded only when a node has published services. */
+  #serviceFindings: typeof serviceFindings = () => []
   #own: readonly NodeProblem[] = []
   #published = { problems: '[]', https: '' }
   /** Checks in a row at which this node has stored the facts of all nodes. */
@@ -276,12 +280,13 @@ export class Monitor {
       ? [...clusterFindings(kernel.control, cutOff, lastWords()), ...this.#recoveryKey.findings(kernel.control)]
       : []
     const ofTasks = this.knowsAll ? taskFindings(kernel.control, kernel.now) : []
+    const ofServices = this.knowsAll ? this.#serviceFindings(kernel.control, this.topic(SERVICES_TOPIC)) : []
     // Without a quorum, the log does not tell which nodes are down, and so which of them owe evidence.
     const unconfirmed =
       this.knowsAll && !isDegraded(kernel) ? evidenceFindings(kernel.control, id => this.#evidenceOf(id)) : []
     return [
       ...noQuorum, ...oldLogFindings(kernel), ...linkFindings(kernel.control, links),
-      ...spaceFindings(votersShortOfSpace(kernel)), ...ofLog, ...ofTasks, ...unconfirmed
+      ...spaceFindings(votersShortOfSpace(kernel)), ...ofLog, ...ofTasks, ...ofServices, ...unconfirmed
     ]
   }
 
@@ -305,6 +310,8 @@ export class Monitor {
       'the roles': async () => await roleReports()?.findings() ?? [],
       // These findings are not this node's, so only a failure to get them is published.
       'the cluster': async () => {
+        if (this.knowsAll && this.topic(SERVICES_TOPIC).size > 0)
+          this.#serviceFindings = (await import('./services/service-findings.ts')).serviceFindings
         this.#checkCluster()
         if (this.knowsAll) await this.#recoveryKey.refresh(kernel.control, history())
         return []

@@ -1,13 +1,13 @@
 /** The agents and the instances of services, as targets for Prometheus and as dependencies for `why`. Pure. */
 import type { TargetGroup } from '@hivemind/api'
-import { type NodeId, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
+import { type NodeId, parseHostPort, withPort } from '@hivemind/base'
 import { type Control, isUnreachable, type Member } from '@hivemind/control'
 import type { StoredContents } from '@hivemind/feed'
 import type { Kernel } from '@hivemind/kernel'
-import { publishedServices, SERVICES } from '@hivemind/role/protocol'
-import { parseFacts } from '../facts/observations.ts'
+import { SERVICES } from '@hivemind/role/protocol'
+import { hostOf, servicesIn } from './services/instances.ts'
 
-export interface Registration { readonly service: string, readonly node: string }
+export interface Registration { readonly service: string, readonly node: string, readonly id?: string }
 
 type Members = Pick<Control, 'members' | 'voters' | 'failures'>
 
@@ -43,11 +43,12 @@ function httpsAddress (member: Member, listen: string | null): string | null {
 export const serviceTargets = (
   control: Members, published: ReadonlyMap<string, StoredContents>, wanted: string | undefined
 ): TargetGroup[] => [...control.members.values()].flatMap(member => {
-  const { services } = publishedServices({ facts: parseFacts(published.get(member.id)?.contents.facts ?? []) })
+  const services = servicesIn(published.get(member.id))
   return services.filter(({ name }) => wanted === undefined || name === wanted).map(service => ({
     targets: [withPort(service.address ?? hostOf(member), service.port)],
     labels: {
       ...labelsOf(control, member), __meta_hivemind_service: service.name,
+      ...service.registered && service.instance !== undefined && { __meta_hivemind_service_id: service.instance },
       __meta_hivemind_health: isUnreachable(control, member.id) ? 'unknown' : service.health,
       __meta_hivemind_service_tags: `,${service.tags.join(',')},`
     }
@@ -55,15 +56,14 @@ export const serviceTargets = (
 })
 
 /**
- * The nodes that have registered each service. Named instances are left out: the log tells where those are now, while
+ * The nodes that have registered each service. Guests are left out: the log tells where those are now, while
  * the facts of a dead node still list instances that have moved.
  */
 export const registrationsIn = ({ control, topics }: Pick<Kernel, 'control' | 'topics'>): readonly Registration[] =>
   [...control.members.values()].flatMap(({ id, name: node }) =>
-    publishedServices({ facts: parseFacts(topics.get(SERVICES)?.stored.get(id)?.contents.facts ?? []) }).services
-      .filter(({ instance }) => instance === undefined).map(({ name }) => ({ service: name, node })))
-
-const hostOf = ({ addresses: [first = '127.0.0.1'] }: Member): string => parsePeerAddress(first, 1).host
+    servicesIn(topics.get(SERVICES)?.stored.get(id))
+      .filter(({ instance, registered }) => instance === undefined || registered === true)
+      .map(({ name, instance }) => ({ service: name, node, ...instance !== undefined && { id: instance } })))
 
 const labelsOf = ({ voters }: Members, { id, name, tags = {} }: Member): Record<string, string> => ({
   __meta_hivemind_node: name, __meta_hivemind_voter: String(voters.includes(id)),

@@ -1,10 +1,11 @@
 /**
- * What only voters know, and `why` needs on every node: the history of problems, which each voter keeps in a file, and
- * the nodes that have registered each service.
+ * What only voters know, and `why` and `hivemind-lite` need on every node: the history of problems, which each voter
+ * keeps in a file, and the instances of services.
  *
  * The calls between agents in this file only read, so every member may send them.
  */
 import { join } from 'node:path'
+import { type LiteInstance, liteInstance } from '@hivemind/api/health'
 import type { NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import { isReplica } from '@hivemind/feed'
@@ -12,6 +13,7 @@ import { isDegraded } from '@hivemind/kernel'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { readIfAny, replaceFile } from '@hivemind/system'
 import type { CallHandler } from '../calls/peer-calls.ts'
+import { SERVICES_TOPIC } from '../facts/topics.ts'
 import type { AgentContext } from '../runtime/runtime.ts'
 import { type EndedEpisode, type Episode, episodesIn, hasEnded, mergeHistories, recorded } from './problem-history.ts'
 import type { Registration } from './targets.ts'
@@ -33,6 +35,7 @@ export class VoterRecords {
     this.#history = this.#load()
     agent.calls.handle('problem-history', since => framesOf(this.#since(Number(since))))
     agent.calls.handle('registrations', () => framesOf(this.#storedRegistrations()))
+    agent.calls.handle('service-instances', () => framesOf(this.#storedInstances()))
   }
 
   /** Never rejects. @param mayEnd - false while the list may lack problems */
@@ -54,7 +57,23 @@ export class VoterRecords {
   async registrations (deadlineMs: number): Promise<readonly Registration[] | null> {
     if (isReplica(this.#agent.kernel.feed)) return await this.#storedRegistrations()
     const [answer] = await this.#askVoters('registrations', null, deadlineMs)
-    return answer?.map(one => ({ service: String(Object(one).service), node: String(Object(one).node) })) ?? null
+    return answer?.map(one => Object(one)).map(({ service, node, id }) =>
+      ({ service: String(service), node: String(node), ...id !== undefined && { id: String(id) } })) ?? null
+  }
+
+  /** If no voter answers, they are those that this node has, and not `complete`. */
+  async instances (deadlineMs: number): Promise<{ items: readonly LiteInstance[], complete: boolean }> {
+    const knowsAll = isReplica(this.#agent.kernel.feed)
+    const [answer] = knowsAll ? [] : await this.#askVoters('service-instances', null, deadlineMs)
+    if (answer === undefined) return { items: await this.#storedInstances(), complete: knowsAll }
+    return { items: answer.map(one => liteInstance(Object(one))), complete: true }
+  }
+
+  async #storedInstances (): Promise<readonly LiteInstance[]> {
+    const { control, topics } = this.#agent.kernel
+    const published = topics.get(SERVICES_TOPIC)?.stored
+    if (published === undefined) return []
+    return (await import('./services/instances.ts')).instancesIn(control, published).map(liteInstance)
   }
 
   async #storedRegistrations (): Promise<readonly Registration[]> {

@@ -3,12 +3,14 @@
  * roles spends no memory on that code.
  */
 
-import { factsOf, type Publication, type StoredContents } from '@hivemind/feed'
+import { factsOf, type Publication } from '@hivemind/feed'
 import { type Answer, hasLostQuorum, isDegraded, isRoleBlocked, type Kernel, type Request } from '@hivemind/kernel'
 import type { NodeProgress, ResourceRow } from '@hivemind/role/protocol'
+import { bootId } from '@hivemind/system'
 import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from '../compat.ts'
+import { SERVICES_TOPIC } from '../facts/topics.ts'
 import type { AgentContext } from '../runtime/runtime.ts'
 import type { AskVoter } from '../secrets/voter-requests.ts'
 import { explainErrors } from './code/manifest-changes.ts'
@@ -17,11 +19,13 @@ import type { Convergence } from './convergence/convergence.ts'
 import { PROGRESS_CALL, progressOf, sharedQuestion } from './convergence/progress.ts'
 import { hasRecords } from './footprint/cleanup-records.ts'
 import { hasPrograms } from './footprint/program-file.ts'
+import { SavedInstances } from './footprint/saved-instances.ts'
 import type { RoleDescription, RoleInspection } from './inspection/role-inspection.ts'
 import type { CheckTerms } from './inspection/shipped-kinds.ts'
 import { applyJoinTags } from './join-tags.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import type { NodeServices } from './process/node-services.ts'
+import { watchedTopic } from './process/watched-topics.ts'
 import type { RoleReachOptions } from './reach/handlers.ts'
 import { MessageLog } from './reach/message-log.ts'
 import type { RoleReach } from './reach/role-reach.ts'
@@ -36,8 +40,6 @@ const ROLE_CALLS: readonly string[] = [
 
 /** The longest time that a role waits for a secret. */
 const SECRET_MS = 10_000
-
-const NO_CONTENTS: ReadonlyMap<string, StoredContents> = new Map()
 
 /** Publications that replace all facts with the given keys. */
 const replacements = (keys: readonly string[], facts: Readonly<Record<string, unknown>>): readonly Publication[] => [
@@ -79,6 +81,7 @@ export class RoleLoader {
   #loaded: Roles | null = null
   /** Whether roles of an earlier agent process have left programs here, or must still clean up. */
   readonly #hasFootprint: boolean
+  #hasAnnounced = false
   readonly #stopping = new AbortController()
   readonly #ownFacts: RoleReachOptions['ownFacts']
   readonly #hasLostQuorum: () => boolean
@@ -106,7 +109,7 @@ export class RoleLoader {
       writeSecret: async request => await secrets.ask('write', request, SECRET_MS),
       isBlocked: role => isRoleBlocked(kernel, role),
       request: async (request, deadlineMs) => await this.#request(runtime, request, deadlineMs),
-      topics: topic => kernel.topics.get(topic)?.stored ?? NO_CONTENTS,
+      topics: topic => watchedTopic(kernel, topic),
       publishFacts: facts => runtime.feed({ type: 'publish', facts }),
       hostFacts: member => {
         runtime.feed({ type: 'look', member }) // Only voters have the facts of all members.
@@ -142,6 +145,7 @@ export class RoleLoader {
   /** Run roles as the log requires, as soon as this node has the tags of its join token. */
   start (): void {
     const { log } = this.#node
+    this.#announceInstances()
     void applyJoinTags(this.#node, this.#stopping.signal).catch((error: unknown) => {
       log.warn({ error: String(error) }, 'the tags of the join token cannot be read')
     }).then(() => {
@@ -161,7 +165,20 @@ export class RoleLoader {
     return explainErrors(this.#node.control(), request, answer)
   }
 
+  /**
+   * Publish the saved instances before any peer hears from this agent, and so before the log can call it reachable.
+   * If the applied state lacks the topic, this waits for the entry that adds it.
+   */
+  #announceInstances (): void {
+    const own = this.#ownFacts(SERVICES_TOPIC)
+    if (this.#hasAnnounced || own === null) return
+    this.#hasAnnounced = true
+    const { publish, dataDirectory } = this.#node
+    if (own.facts.length === 0) publish(SERVICES_TOPIC, new SavedInstances(dataDirectory, bootId()).readMerged())
+  }
+
   #reconcile (): void {
+    this.#announceInstances()
     if (this.#loaded !== null) this.#loaded.reconcile()
     else if (!this.#stopping.signal.aborted && this.#isNeeded()) void this.#load()
   }

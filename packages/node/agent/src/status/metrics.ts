@@ -1,7 +1,7 @@
 /** The metrics of a node in the OpenMetrics 1.0 text format: those of its agent, its problems and its roles. */
 import type { ClusterProblem, Metric, RoleMetrics } from '@hivemind/role/protocol'
 import { quorumOf } from './quorum.ts'
-import type { StatusSource } from './status.ts'
+import { metaOf, type StatusSource } from './status.ts'
 
 export async function exposition (source: StatusSource): Promise<string> {
   const { monitor } = source.node
@@ -34,7 +34,7 @@ function ofNode ({ node, tickMs }: StatusSource): readonly Family[] {
     gauge(
       'leader_age_seconds',
       'Time since the last sign of a working leader.',
-      view.ageTicks * tickMs / 1_000,
+      metaOf({ node, tickMs }).ageMs / 1_000,
       'seconds'
     ),
     gauge('voters', 'Voters of the cluster.', voters),

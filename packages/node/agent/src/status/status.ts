@@ -195,14 +195,15 @@ export function metaOf (
   { node, tickMs }: StatusSource,
   consistency: Meta['consistency'] = 'stale'
 ): Meta {
-  const { epoch, appliedIndex, ageTicks, leader, degraded, phase, shutOut, isLogFull = false } = node.clusterStatus()
+  const { epoch, appliedIndex, ageTicks, earlierAgeMs = 0, leader, degraded, phase, shutOut, isLogFull = false } =
+    node.clusterStatus()
   const stale = consistency === 'stale' && (degraded || leader === null || phase !== 'member' || isLogFull)
   return {
     epoch,
     index: appliedIndex,
     consistency,
     stale,
-    ageMs: ageTicks * tickMs,
+    ageMs: ageTicks * tickMs + earlierAgeMs,
     leader: leader?.name ?? null,
     degraded,
     ...shutOut && { shutOut }

@@ -93,7 +93,7 @@ async function recover (directory: DataDirectory, identity: Identity, db: Db, wa
 }
 
 /**
- * Save the commit index at a clean stop. The log stores it only with the next write, so without this a voter that
+ * Save the commit index. The log stores it only with the next write, so without this a voter that
  * restarts without a quorum would serve fewer entries than before.
  */
 export async function writeCommitted ({ db, wal }: Pick<Storage, 'db' | 'wal'>, index: Index): Promise<void> {
@@ -102,7 +102,7 @@ export async function writeCommitted ({ db, wal }: Pick<Storage, 'db' | 'wal'>, 
   if (entry !== undefined) await db.putFact(COMMITTED, { index, chain: Buffer.from(entry.chain).toString('hex') })
 }
 
-/** @returns commit index of the last clean stop, or 0 when the log no longer has that entry */
+/** @returns the commit index that was saved last, or 0 when the log no longer has that entry */
 export async function readCommitted (db: Db, wal: Wal): Promise<Index> {
   const fact = await db.getFact(COMMITTED) as { readonly index?: unknown, readonly chain?: unknown } | null
   const index = toIndex(Number(fact?.index ?? 0))

@@ -7,6 +7,7 @@ import { columns, optionRows } from '../terminal/help-layout.ts'
 export const LITE_COMMANDS = {
   'status': 'Show a summary of the cluster. This is the default.',
   'nodes': 'List the nodes, their state and their roles.',
+  'services': 'List the instances of services, and their health.',
   'log': 'Show the latest log entries. Use -f to follow.',
   'consumers': 'List the consumers of roles, with their position and lag.',
   ...Object.fromEntries(LITE_QUERIES.map(({ name, about }) => [name, about])),
@@ -32,6 +33,7 @@ export const liteOptions = {
   },
   json: { kind: 'flag', about: 'Same as -o json.' },
   watch: { kind: 'flag', short: 'w', about: 'Keep running and show changes.' },
+  changes: { kind: 'flag', about: 'nodes, services: keep running, and print one line for each change.' },
   follow: { kind: 'flag', short: 'f', about: 'log: keep running and show new entries.' },
   number: { kind: 'count', short: 'n', value: 'N', default: '20', about: 'log: number of entries.' },
   timeout: { kind: 'duration', value: 'TIME', default: '3s', about: 'Timeout for each request.' },
@@ -44,9 +46,10 @@ export const liteOptions = {
 export const liteHelp = (): string => [
   'hivemind-lite [command] [options]\n\nShow the cluster through the agent of this node. This program cannot change ' +
     'anything, works without a quorum,\nand prints the age of its data. ' +
-    'Every account can use status, nodes, health and who-leads.',
+    'Every account can use status, nodes, services, health and who-leads.',
   `Commands:\n${columns(Object.entries(LITE_COMMANDS))}`,
   `Options:\n${columns(optionRows(liteOptions))}`,
-  'Examples:\n  hivemind-lite\n  hivemind-lite nodes -w\n  hivemind-lite log -f\n  hivemind-lite dns web.service ' +
+  'Examples:\n  hivemind-lite\n  hivemind-lite nodes -w\n  hivemind-lite services --changes -o ndjson\n' +
+    '  hivemind-lite log -f\n  hivemind-lite dns web.service ' +
     'SRV\n  hivemind-lite health || page-somebody\n'
 ].join('\n\n')

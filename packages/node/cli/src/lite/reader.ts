@@ -18,6 +18,7 @@ const READS = {
   'status': '/v1/status',
   'member-list': '/v1/members',
   'control-plane-list': '/v1/control-plane',
+  'service-list': '/v1/services',
   'log-read': '/v1/log',
   'role-list': '/v1/roles',
   'role-nodes': '/v1/roles/{name}/nodes',

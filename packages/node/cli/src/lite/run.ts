@@ -6,6 +6,7 @@ import { errorJson, errorText, type Form, type Output, outputTo, styleOf } from 
 import { explainUnreachable } from '../agent/unreachable.ts'
 import { LITE_QUERIES } from '../generated/lite-queries.ts'
 import { VERSION } from '../version.ts'
+import { Changes } from './changes.ts'
 import { LITE_COMMANDS, type LiteCommand, liteHelp, liteOptions } from './commands.ts'
 import { exitOf, unknownHealth } from './health.ts'
 import { type Reader, readerOf } from './reader.ts'
@@ -22,6 +23,8 @@ export async function runLite (argv: readonly string[], io: CommandIo): Promise<
     if (options.help) return write(io, liteHelp())
     if (options.version) return write(io, `hivemind-lite ${VERSION}\n`)
     const { command, words } = commandOf(operands)
+    if (options.changes && command !== 'nodes' && command !== 'services')
+      throw usageError('--changes works only with nodes and services', 'Example: hivemind-lite services --changes.')
     const output = outputTo(
       io.stdout,
       form,
@@ -48,7 +51,7 @@ async function perform (
   try {
     if (command === 'log' && reader.summary === null && (options.follow || options.watch))
       return await follow(reader, output, options.number, io.stop, text => io.stderr.write(text))
-    if (options.watch) return await watch(command, words, reader, options, output, io)
+    if (options.watch || options.changes) return await watch(command, words, reader, options, output, io)
     const { shown, exit, note } = await runOnce(command, words, reader, options)
     output.show(shown)
     if (note !== undefined && output.form === 'table') io.stderr.write(`${note(output.style)}\n`)
@@ -97,10 +100,12 @@ async function watch (
   io: CommandIo
 ): Promise<number> {
   let exit: number = EXIT.ok
+  const changes = new Changes(output.form)
   while (!io.stop.aborted) {
     try {
       const result = await runOnce(command, words, reader, options)
-      output.redraw(result.shown)
+      if (!options.changes || result.watched === undefined) output.redraw(result.shown)
+      else for (const line of changes.linesFor(result.watched)) output.write(line)
       exit = result.exit
     } catch (error) {
       if (!(error instanceof HivemindError) || error.details.retry === 'no') throw error

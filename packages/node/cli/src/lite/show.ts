@@ -1,6 +1,6 @@
 /** The commands of `hivemind-lite`. Each one prints the age of its data. */
 import type { LogRow, Meta, Role, RoleNode } from '@hivemind/api'
-import { type LiteSummary, verdictOf } from '@hivemind/api/health'
+import { type LiteSummary, liteInstance, verdictOf } from '@hivemind/api/health'
 import { EXIT, HivemindError } from '@hivemind/base'
 import type { LiteQuery } from '@hivemind/command/clients'
 import { exitOfStatus, severityText, stateText, statusText } from '@hivemind/command/health'
@@ -12,15 +12,19 @@ import { readRange } from '../terminal/log-pages.ts'
 import { contactText, rowText } from '../terminal/log-text.ts'
 import { rolesText } from '../terminal/roles-text.ts'
 import { VERSION } from '../version.ts'
+import type { WatchedList, WatchedRow } from './changes.ts'
 import type { LiteCommand } from './commands.ts'
 import { exitOf, healthLine } from './health.ts'
 import { liteError, type Reader } from './reader.ts'
+import { byName, servicesTable, watchedInstance } from './services.ts'
 
 export interface LiteResult {
   readonly shown: Result
   readonly exit: number
   /** A remark that goes to stderr, because scripts read this command's stdout. */
   readonly note?: (style: Style) => string
+  /** What `--changes` compares. */
+  readonly watched?: WatchedList
 }
 
 /** Run a command. */
@@ -32,6 +36,7 @@ export async function show (
   switch (command) {
     case 'status': return await showStatus(reader)
     case 'nodes': return await showNodes(reader)
+    case 'services': return await showServices(reader)
     case 'log': return await showLog(reader, number)
     case 'consumers': return await showConsumers(reader)
     case 'health': return await showHealth(reader)
@@ -40,20 +45,24 @@ export async function show (
   }
 }
 
+const FOR_EVERY_ACCOUNT: readonly LiteCommand[] = ['status', 'nodes', 'services', 'health', 'who-leads']
+
 /** Run a command for an account that may not use the API. */
 async function showSummary (command: LiteCommand, read: () => Promise<LiteSummary>): Promise<LiteResult> {
   if (command === 'version') {
     const item = { version: VERSION, agent: null }
     return { shown: { kind: 'Version', item, text: () => `hivemind-lite ${VERSION}` }, exit: EXIT.ok }
   }
-  if (command !== 'status' && command !== 'nodes' && command !== 'health' && command !== 'who-leads') {
+  if (!FOR_EVERY_ACCOUNT.includes(command)) {
     const name = typeof command === 'string' ? command : command.name
-    throw await liteError('HIVE_API_FORBIDDEN', `this account may use status, nodes, health and who-leads, but not ${name}`,
+    throw await liteError('HIVE_API_FORBIDDEN',
+      `this account may use status, nodes, services, health and who-leads, but not ${name}`,
       `Run it as root: sudo hivemind-lite ${name}.`)
   }
-  const { status, nodes: items, meta } = await read()
+  const { status, nodes: items, services = { items: [], complete: false }, meta } = await read()
   if (command === 'health') return healthResult(status, meta)
   if (command === 'who-leads') return leaderResult({ leader: status.leader, degraded: meta.degraded }, meta)
+  if (command === 'services') return servicesResult(services, meta)
   if (command === 'nodes') return nodesResult(items, meta)
   const text = withAge(meta, style => summaryText(status, style))
   return { shown: { kind: 'Status', item: status, meta, text }, exit: exitOfStatus(status.verdict) }
@@ -102,8 +111,20 @@ async function showNodes (reader: Reader): Promise<LiteResult> {
   return nodesResult(items, meta)
 }
 
-const nodesResult = (items: LiteSummary['nodes'], meta: Meta): LiteResult =>
-  ({ shown: { kind: 'MemberList', items, meta, text: withAge(meta, style => nodes(items, style)) }, exit: EXIT.ok })
+const nodesResult = (items: LiteSummary['nodes'], meta: Meta): LiteResult => ({
+  shown: { kind: 'MemberList', items, meta, text: withAge(meta, style => nodes(items, style)) },
+  watched: { rows: items.map(watchedNode), isComplete: true },
+  exit: EXIT.ok
+})
+
+function watchedNode (member: LiteSummary['nodes'][number]): WatchedRow {
+  const { name, condition, stopped, shutOut, raft, addresses, roles } = member
+  const { text: state } = conditionWord(condition, stopped, shutOut)
+  return {
+    key: name, item: { name, condition, stopped, shutOut, raft, addresses, roles },
+    text: [name, state, raft === 'voter' ? 'voter' : 'non-voter', addresses.join(','), rolesText(member)].join(' ')
+  }
+}
 
 const nodes = (members: LiteSummary['nodes'], style: Style): string =>
   renderTable({
@@ -121,6 +142,23 @@ const nodes = (members: LiteSummary['nodes'], style: Style): string =>
     ]),
     empty: 'no nodes'
   }, style)
+
+async function showServices (reader: Reader): Promise<LiteResult> {
+  const { items, complete, meta } = await reader.read('service-list')
+  return servicesResult({ items: items.map(liteInstance), complete }, meta)
+}
+
+function servicesResult ({ items: all, complete }: NonNullable<LiteSummary['services']>, meta: Meta): LiteResult {
+  const items = all.toSorted(byName)
+  const gaps = complete ? '' : '\ninstances may be missing, because no voter has listed them'
+  const text = withAge(meta, style => servicesTable(items, style) + gaps)
+  return {
+    shown: { kind: 'ServiceInstanceList', items, meta, more: { complete }, text },
+    // A voter that has restarted without a quorum lacks the instances of the nodes that it does not reach.
+    watched: { rows: items.map(watchedInstance), isComplete: complete && !meta.stale },
+    exit: complete ? EXIT.ok : EXIT.degraded
+  }
+}
 
 async function showLog (reader: Reader, number: number): Promise<LiteResult> {
   const { kind, items, meta } = await readRange(query => reader.read('log-read', { query }), {

@@ -62,6 +62,28 @@ t.test('--json prints the envelope with its metadata', async t => {
   })
 })
 
+t.test('--changes prints one line for each change, and none for ages, reasons or an incomplete list', async t => {
+  const wiki = { service: 'wiki', node: 'a', address: '10.0.0.1', port: 80, protocol: 'tcp', tags: [], standby: false }
+  const listed = (health: string, reason: string) => ({ items: [{ ...wiki, health, reason }], complete: true })
+  const lists = [
+    listed('failing', 'one'),
+    { items: [], complete: false },
+    listed('failing', 'two'),
+    listed('passing', '')
+  ]
+  const agent = await answering({ 'service-list': () => (lists.shift() ?? { items: [], complete: true }) as never })
+  t.teardown(agent.close)
+  const stop = new AbortController()
+  const onOut = (line: string): void => { if (line.includes('removed')) stop.abort() }
+  const { out } = await ranLite(['services', '--changes', '--addr', agent.addr], { stop: stop.signal, onOut })
+  t.strictSame(out.trim().replace(/^\S+ /gm, '').split('\n'), [
+    'added wiki a 10.0.0.1:80/tcp failing',
+    'changed wiki a 10.0.0.1:80/tcp passing',
+    'removed wiki a 10.0.0.1:80/tcp passing'
+  ])
+  t.equal((await ranLite(['status', '--changes'])).exit, 2)
+})
+
 t.test('health exits 0 ok, 1 warning, 2 critical, 3 unknown', async t => {
   const ok = await lite(t, ['health'])
   t.equal(ok.exit, 0)

@@ -64,7 +64,8 @@ export function hrefOfObject (object: string): string {
   // A volume is stored with the same kind as a guest, but has no page among the guests.
   if (section === undefined || object.startsWith('vm/volume.')) return hrefOf('problems', object)
   // A service, such as `app/shop/web`, is on the page of its application, and a consumer on that of its role.
-  return hrefOf(section, section === 'applications' || section === 'roles' ? name.split('/')[0] : name)
+  // An instance with an ID is on the page of its service.
+  return hrefOf(section, ['applications', 'roles', 'services'].includes(section) ? name.split('/')[0] : name)
 }
 
 /** Some problems are about an object that is gone or unreadable, which its section cannot show. */

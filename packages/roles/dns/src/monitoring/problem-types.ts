@@ -14,6 +14,19 @@ export const problemTypes = {
     ]
   }),
 
+  'clients-refused': defineProblem({
+    about: ['role'], severity: 'warning',
+    meaning: 'A name server refuses most of its queries, because the setting `clients` does not admit their senders.',
+    advice: 'Correct the setting. If the senders are strangers, keep them out with a firewall.',
+    cause: (clients: readonly string[]) =>
+      `the name server refuses most queries, because the setting "clients" admits only ${clients.join(', ')}`,
+    remedy: () => [
+      step('Correct the setting, or admit all nodes and private addresses: ',
+        hivemind`role update dns --set clients=local`, '.'),
+      step('If the queries come from strangers, keep them out with a firewall.')
+    ]
+  }),
+
   'records-left-out': defineProblem({
     about: ['zone'], severity: 'warning',
     meaning: 'Some records are invalid, or conflict.',

@@ -12,10 +12,12 @@ export interface Counters {
   readonly dropped: number
   /** Zone transfers. */
   readonly copies: number
+  /** Queries from senders that the setting `clients` does not admit. */
+  readonly strangers: number
 }
 
 /** Index of each counter; `rcodes` is the first of the response codes. */
-export const COUNTER = { queries: 0, cut: 1, dropped: 2, copies: 3, rcodes: 4 } as const
+export const COUNTER = { queries: 0, cut: 1, dropped: 2, copies: 3, strangers: 4, rcodes: 5 } as const
 const RCODES = 24
 
 export type CounterArray = Float64Array
@@ -35,6 +37,6 @@ export function sumCounters (all: readonly CounterArray[]): Counters {
   const rcodes = Array.from({ length: RCODES }, (_, rcode) => [rcodeText(rcode), sum(COUNTER.rcodes + rcode)] as const)
   return {
     queries: sum(COUNTER.queries), rcodes: Object.fromEntries(rcodes.filter(([, times]) => times > 0)),
-    cut: sum(COUNTER.cut), dropped: sum(COUNTER.dropped), copies: sum(COUNTER.copies)
+    cut: sum(COUNTER.cut), dropped: sum(COUNTER.dropped), copies: sum(COUNTER.copies), strangers: sum(COUNTER.strangers)
   }
 }

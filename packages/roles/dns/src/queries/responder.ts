@@ -129,6 +129,7 @@ export class Responder {
   /** The answer to somebody who may not query; empty above the rate limit. */
   #refuse (query: Query, network: number, now: number): Buffer {
     incrementRcode(this.counts, RCODE.refused)
+    increment(this.counts, COUNTER.strangers)
     const isOverLimit = this.#checkRate(network, REFUSED_KEY, now) !== 'send'
     return isOverLimit ? Buffer.alloc(0) : writeAnswer(query, errorAnswer(RCODE.refused), UDP_BYTES_PLAIN)
   }
@@ -182,7 +183,9 @@ export class Responder {
     const { query } = read
     if (query.tsig !== null) return yield * this.#answerSigned(packet, query, query.tsig, address, 'tcp', now)
     if (isTransfer(query)) return yield * this.#transfer(query, address, null)
-    const answered = this.clients.allows(address) ? this.#answer(query, 'tcp') : errorAnswer(RCODE.refused)
+    const isClient = this.clients.allows(address)
+    if (!isClient) increment(this.counts, COUNTER.strangers)
+    const answered = isClient ? this.#answer(query, 'tcp') : errorAnswer(RCODE.refused)
     incrementRcode(this.counts, answered.rcode)
     yield this.#encode(query, answered, 'tcp')
   }

@@ -8,7 +8,7 @@ import { TYPE } from '../wire/constants.ts'
 import { isBelow, joined, keyOf, label, type Name, type NameKey, parentOf } from '../wire/name.ts'
 import { addressRdata, txtRdata } from '../wire/rdata.ts'
 import { reportedDomains } from '../zone/records.ts'
-import type { Zone } from '../zone/zone.ts'
+import { lookUp, type Zone } from '../zone/zone.ts'
 import type { StatusLookup } from './answer.ts'
 
 const AGE = label('_age')
@@ -24,8 +24,10 @@ export interface ServerStatus {
   readonly degradedSince: number | null
   /** When a zone last changed, in milliseconds. */
   readonly changedAt: number
-  /** Whether the server still waits for the reports of the nodes (loading.ts). */
+  /** Whether the server still waits for the reports of the nodes (startup/loading.ts). */
   readonly isLoading: boolean
+  /** Whether it has not reached a leader since its start, and so may also lack nodes and static records. */
+  readonly awaitsLeader: boolean
 }
 
 /** How the status differs from the one before; null for hosts that are gone. */
@@ -39,6 +41,7 @@ export class StatusTable implements ServerStatus {
   degradedSince: number | null = null
   changedAt = 0
   isLoading = false
+  awaitsLeader = false
   /** Addresses of all nodes as in A and AAAA records; null after a change, until somebody asks. */
   #nodes: ReadonlySet<string> | null = null
 
@@ -48,10 +51,11 @@ export class StatusTable implements ServerStatus {
     return this.#nodes.has(address)
   }
 
-  apply ({ degradedSince, changedAt, isLoading, versions }: StatusChange): void {
+  apply ({ degradedSince, changedAt, isLoading, awaitsLeader, versions }: StatusChange): void {
     this.degradedSince = degradedSince
     this.changedAt = changedAt
     this.isLoading = isLoading
+    this.awaitsLeader = awaitsLeader
     for (const [host, version] of versions) {
       if (this.hosts.get(host)?.addresses.join() !== version?.addresses.join()) this.#nodes = null
       if (version === null) this.hosts.delete(host)
@@ -91,11 +95,10 @@ export function statusRecord (
   zone: Zone, key: NameKey, main: Name, status: ServerStatus, now: number
 ): ReturnType<StatusLookup> {
   if (status.isLoading && awaitsReport(zone, key, main)) return 'unknown'
-  if (key.charCodeAt(1) !== UNDERSCORE || zone.key !== keyOf(main)) return null
-  const texts = textsFor(zone, key, status, now)
-  return texts === null
-    ? null
-    : { name: key as string as Name, type: TYPE.TXT, ttl: 0, rdatas: texts.map(text => txtRdata([text])) }
+  const name = key as string as Name
+  const texts = key.charCodeAt(1) === UNDERSCORE && zone.key === keyOf(main) ? textsFor(zone, key, status, now) : null
+  if (texts !== null) return { name, type: TYPE.TXT, ttl: 0, rdatas: texts.map(text => txtRdata([text])) }
+  return status.awaitsLeader && lookUp(zone, name, key, TYPE.A).type === 'no-name' ? 'unknown' : null
 }
 
 const UNDERSCORE = '_'.charCodeAt(0)

@@ -28,8 +28,8 @@ const SETS_MAX = 5_000
 
 /** The requests that give a new worker all zones. */
 export function * wholeZones (zones: Iterable<Zone>, status: StatusTable): Generator<WorkerRequest> {
-  const { degradedSince, changedAt, isLoading } = status
-  const none = { degradedSince, changedAt, isLoading, versions: [] }
+  const { degradedSince, changedAt, isLoading, awaitsLeader } = status
+  const none = { degradedSince, changedAt, isLoading, awaitsLeader, versions: [] }
   yield { type: 'change', zones: [], status: { ...none, versions: [...status.hosts] } }
   for (const zone of zones) {
     let added: RecordSet[] = []

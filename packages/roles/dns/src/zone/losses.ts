@@ -1,9 +1,12 @@
 /** What new settings, or the end of a name server's process, take away from clients. Pure. */
 import { isDeepStrictEqual } from 'node:util'
 import type { ProposedChange } from '@hivemind/role'
+import { ClientFilter, LOCAL } from '../addresses.ts'
 import type { Config } from '../config.ts'
 
-export function lossesOf (change: ProposedChange<Config>, before: Config): readonly string[] {
+export function lossesOf (
+  change: ProposedChange<Config>, before: Config, nodeAddresses: readonly string[] = []
+): readonly string[] {
   if (change.type === 'stop') {
     const time = change.withAgent ? 'until its agent is back' : 'for a moment'
     return [`stops the name server on ${change.node} ${time}, so clients of dns must ask another one`]
@@ -11,7 +14,8 @@ export function lossesOf (change: ProposedChange<Config>, before: Config): reado
   if (change.type !== 'settings') return []
   return [
     'restarts the name servers of dns one at a time, and each answers no query for a moment',
-    ...lostNames(before, change.config), ...lostAccess(before, change.config)
+    ...lostNames(before, change.config), ...lostAccess(before, change.config),
+    ...lostClients(before, change.config, nodeAddresses)
   ]
 }
 
@@ -37,4 +41,12 @@ function * lostAccess (before: Config, after: Config): Generator<string> {
     yield `lets ${after.transfer.allow.join(', ')} transfer the zones without a key`
   for (const range of before.transfer.allow)
     if (!after.transfer.allow.includes(range)) yield `takes the secondary ${range} out of transfer.allow`
+}
+
+/** A list that admits not even one node often has a typo. */
+function * lostClients (before: Config, { clients }: Config, nodeAddresses: readonly string[]): Generator<string> {
+  if (clients === undefined || clients.includes(LOCAL) || isDeepStrictEqual(clients, before.clients)) return
+  const filter = new ClientFilter(clients)
+  if (!nodeAddresses.some(address => filter.allows(address)))
+    yield `refuses queries from every node of the cluster, and from all other clients outside ${clients.join(', ')}`
 }

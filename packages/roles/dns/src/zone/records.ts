@@ -136,7 +136,8 @@ function * serviceSets (
 function reasonOf (
   host: Host, service: PublishedService, addresses: readonly string[], isOutranked: boolean
 ): string {
-  const what = `${host.name} ${addresses.join(' ')} port ${service.port}`
+  const id = service.registered === true && service.instance !== undefined ? `${service.instance}.` : ''
+  const what = `${id}${host.name} ${addresses.join(' ')} port ${service.port}`
   if (!host.reachable) return `${what}: left out, the node is unreachable`
   if (addresses.length === 0) return `${what}: left out, the node has no known address`
   if (isOutranked)

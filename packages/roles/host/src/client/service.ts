@@ -1,5 +1,5 @@
 /** `hivemind service list`, `register` and `deregister`. */
-import type { Client, Role } from '@hivemind/api'
+import type { Client, Role, ServiceInstance } from '@hivemind/api'
 import { EXIT, HivemindError, parseJson, parseSelector, selects } from '@hivemind/base'
 import { shippedPermission, shippedRoleOf } from '@hivemind/catalogue'
 import { defineCommand, parsedBy, usageError } from '@hivemind/command'
@@ -8,7 +8,7 @@ import { ageText, emptyText, type Paint, renderTable, showOrWatch, showReply } f
 import { askRole, holdersElsewhere } from '@hivemind/command/roles'
 import { separatedByNat } from '@hivemind/contracts'
 import { parseProbe, parseProbeHeaders } from '@hivemind/system'
-import type { Health, Service } from '../service.ts'
+import type { Health, InstanceName, Service } from '../service.ts'
 
 /** A health check as the user gives it, before the role adds its defaults. */
 type CheckDefinition =
@@ -20,6 +20,9 @@ type CheckDefinition =
 interface ServiceList {
   readonly services: ReadonlyArray<{ readonly service: Service, readonly health: Health }>
 }
+
+/** The same as `fullName`, whose file loads the schemas and would slow the command's start. */
+const nameText = (name: string, id: string | undefined): string => id === undefined ? name : `${name}/${id}`
 
 const PAINTS: Readonly<Record<string, Paint>> = { passing: 'green', failing: 'red', unknown: 'yellow' }
 
@@ -34,7 +37,7 @@ export const serviceList = defineCommand({
   ],
   operands: [],
   options: {
-    selector: { ...selectorOption, about: 'Filter by tags, name, protocol or health, such as primary,health!=passing.' },
+    selector: { ...selectorOption, about: 'Filter by tags, name, id, protocol or health, as in primary,health!=passing.' },
     on: { kind: 'text', value: 'NODE', about: 'List only those of this node, or those of all.' }
   },
   watches: true,
@@ -57,8 +60,9 @@ export const serviceList = defineCommand({
             { title: 'REASON', cut: true }
           ],
           rows: services.map(({ node, service, health }) => [
-            ...named(node), service.name, `${service.port}/${service.protocol}`, service.address ?? '-',
-            service.tags.join(',') || '-', 'check' in service ? checkText(service.check) : '-',
+            ...named(node), nameText(service.name, service.id), `${service.port}/${service.protocol}`,
+            service.address ?? '-', service.tags.join(',') || '-',
+            'check' in service ? checkText(service.check) : '-',
             { text: health.state, paint: PAINTS[health.state] ?? null },
             'since' in health ? ageText(style, new Date(health.since).toISOString()) : '-', health.reason
           ]),
@@ -69,27 +73,38 @@ export const serviceList = defineCommand({
   }
 })
 
-/** The registered services, and then those of guests, which need no role `host`. */
+/** The registered services, and then what the voters know of guests and of nodes that do not answer. */
 async function readServices (client: Client, selector: string | undefined, on: string | undefined) {
   const offered = await client.call('service-list').catch((error: unknown) => {
     if (error instanceof HivemindError && error.details.status === 404) return null // An agent of release 0.1.2.
     throw error
   })
-  const ofGuests = offered?.items
-    .filter(({ instance, node }) => instance !== undefined && [undefined, 'all', node].includes(on)) ?? []
+  const known = offered?.items.filter(({ node }) => [undefined, 'all', node].includes(on)) ?? []
+  const ofGuests = known.filter(({ instance, registered }) => instance !== undefined && registered !== true)
   const registered = await readRegistered(client, selector, on).catch((error: unknown) => {
     const lacksRole = error instanceof HivemindError && error.code === 'HIVE_ROLE_ELSEWHERE'
     if (!lacksRole || offered === null || ofGuests.length === 0) throw error
-    return { reply: { kind: 'RoleAnswer', meta: offered.meta }, services: [], problems: [] }
+    return {
+      reply: { kind: 'RoleAnswer', meta: offered.meta },
+      services: [],
+      problems: [],
+      answering: new Set<string>()
+    }
   })
   const terms = parseSelector(selector)
-  const chosen = ofGuests
-    .filter(({ service: name, protocol, health, tags }) =>
-      selects(terms, { ...Object.fromEntries(tags.map(tag => [tag, ''])), name, protocol, health }))
+  const ofSilent = on === 'all' ? known.filter(one => one.registered && !registered.answering.has(one.node)) : []
+  const chosen = [...ofSilent, ...ofGuests]
     .sort((one, other) => one.service.localeCompare(other.service) || one.node.localeCompare(other.node))
-    .map(({ node, instance, service: name, port, protocol, address, tags, health: state, reason }) =>
-      ({ node, instance, service: { name, port, protocol, address, tags }, health: { state, reason } }))
+    .map(rowOf)
+    .filter(({ service: { name, id, protocol, tags }, health: { state: health } }) =>
+      selects(terms, { ...Object.fromEntries(tags.map(tag => [tag, ''])), name, ...id && { id }, protocol, health }))
   return { ...registered, services: [...registered.services, ...chosen], isComplete: offered?.complete !== false }
+}
+
+function rowOf (known: ServiceInstance) {
+  const { node, instance, registered, service: name, port, protocol, address, tags, health: state, reason } = known
+  const service = { name, id: registered === true ? instance : undefined, port, protocol, address, tags }
+  return { node, ...registered !== true && { instance }, service, health: { state, reason } }
 }
 
 /** The services of each node that answers, and why the others do not. */
@@ -100,6 +115,7 @@ async function readRegistered (client: Client, selector: string | undefined, on:
     .toSorted((one, other) => one.node < other.node ? -1 : 1)
   return {
     reply: { kind, meta },
+    answering: new Set(answers.filter(({ value }) => value !== undefined).map(({ node }) => node)),
     services: answers.flatMap(({ node, value }) =>
       (value as unknown as ServiceList | undefined)?.services.map(row => ({ node, ...row })) ?? []),
     problems: answers.flatMap(({ node, problem }) => problem === undefined ? [] : [`${node}: ${problem.detail}`])
@@ -116,23 +132,31 @@ function checkText (check: ServiceList['services'][number]['service']['check']):
 }
 
 /** `dropped` names the parts of a replaced registration that the new one lacks. Release 0.1.2 does not report them. */
-interface Registered { readonly replaced: boolean, readonly dropped?: readonly string[] }
+interface Registered {
+  readonly replaced: boolean
+  readonly dropped?: readonly string[]
+  /** Where the replaced instance was; since release 0.1.7. */
+  readonly former?: Pick<Service, 'port' | 'address'>
+}
 
 export const serviceRegister = defineCommand({
   name: 'service register',
   about: 'Register a service of this node, or replace its registration.',
   details: 'Registration needs no quorum and lasts until hivemind service deregister. A service with a health check ' +
     'is in DNS only while the check passes. The host role of this node runs the check. A script check is a JSON ' +
-    'array of a program and its arguments, run without a shell.',
+    'array of a program and its arguments, run without a shell. To offer several instances of a service on one ' +
+    'node, give each an ID.',
   examples: [
     'hivemind service register wiki --port 8080 --check http://127.0.0.1:8080/healthz',
     'hivemind service register shop --port 8000 --check http://127.0.0.1:8000/ --check-header "Host: shop.example.com"',
+    'hivemind service register api --id blue --port 8001 --check tcp:8001',
     'hivemind service register db --port 5432 --check tcp:5432 --interval 2s --tags primary',
     'hivemind service register queue --port 5672 --address 10.0.0.7 --check \'["/usr/bin/queue-ready","--quiet"]\''
   ],
   permission: shippedPermission('host', 'register'),
   operands: [{ name: 'NAME', about: 'Name of the service, a DNS label.' }],
   options: {
+    id: { kind: 'text', value: 'ID', about: 'ID of this instance, a DNS label, if the node has several.' },
     port: { kind: 'count', minimum: 1, value: 'PORT', about: 'Port of the service. Required.' },
     address: {
       kind: 'text',
@@ -164,7 +188,7 @@ export const serviceRegister = defineCommand({
     }
   },
   async run ({ operands: [name = ''], options }, context) {
-    const { port, address, protocol, tags, check, interval: intervalMs, within: timeoutMs, rise, fall } = options
+    const { id, port, address, protocol, tags, check, interval: intervalMs, within: timeoutMs, rise, fall } = options
     if (port === undefined) throw usageError('--port is missing', 'Example: --port 8080.')
     const definition = withHeaders(check === undefined ? null : checkFrom(check), options['check-header'])
     const client = await context.client('this-agent')
@@ -172,12 +196,16 @@ export const serviceRegister = defineCommand({
     const isShared = nginx !== undefined && name === (nginx.config['service'] ?? 'web')
     const hidden = address === undefined ? await natWarning(client, name, nginx) : null
     const reply = await askRole<Registered>(client, 'host', 'register', {
-      name, port, protocol, intervalMs, timeoutMs, rise, fall, check: definition,
+      name, port, protocol, intervalMs, timeoutMs, rise, fall, check: definition, ...id !== undefined && { id },
       tags: (tags ?? '').split(',').map(tag => tag.trim()).filter(tag => tag !== ''),
       ...address === undefined ? {} : { address }
     })
-    showReply(context, reply, () => `${reply.item.replaced ? 'updated' : 'registered'} ${name}, port ${port}`)
-    const { dropped = [] } = reply.item
+    showReply(context, reply, () => `${reply.item.replaced ? 'updated' : 'registered'} ${nameText(name, id)}, port ${port}`)
+    const { dropped = [], former } = reply.item
+    if (former !== undefined && (former.port !== port || former.address !== address)) {
+      const place = `${former.address === undefined ? '' : `${former.address}, `}port ${former.port}`
+      context.progress.print(`warning: this replaced the instance at ${place}. To offer both, give each its own --id.`)
+    }
     if (dropped.length > 0) context.progress.hint(`(it dropped ${dropped.join(', ')})`)
     if (hidden !== null) context.progress.print(hidden)
     if (isShared) {
@@ -233,14 +261,14 @@ function wordsFrom (text: string): readonly string[] {
 export const serviceDeregister = defineCommand({
   name: 'service deregister',
   about: 'Deregister a service of this node.',
-  examples: ['hivemind service deregister wiki'],
+  examples: ['hivemind service deregister wiki', 'hivemind service deregister api --id blue'],
   permission: shippedPermission('host', 'deregister'),
   operands: [{ name: 'NAME', about: 'Name of the service.' }],
-  options: {},
-  async run ({ operands: [name = ''] }, context) {
+  options: { id: { kind: 'text', value: 'ID', about: 'ID of the instance, if it was registered with one.' } },
+  async run ({ operands: [name = ''], options: { id } }, context) {
     const client = await context.client('this-agent')
-    const reply = await askRole<{ readonly name: string }>(client, 'host', 'deregister', { name })
-    showReply(context, reply, () => `deregistered ${name}`)
+    const reply = await askRole<InstanceName>(client, 'host', 'deregister', { name, ...id !== undefined && { id } })
+    showReply(context, reply, () => `deregistered ${nameText(name, id)}`)
     return EXIT.ok
   }
 })

@@ -27,6 +27,7 @@ import { definitionText, type Route, readRoute, settings, validRoute } from '../
 import { addedServers, guardedChanges, isApprovable, serviceProblem, withChosenTargets } from '../routes/target-rule.ts'
 import { checkUsers } from '../secrets/user-files.ts'
 import { natNotes } from '../selection/nat.ts'
+import { unknownServiceNotes } from '../selection/offers.ts'
 import type { View } from '../view.ts'
 import { historyAsks, lastHours, recentStatistics } from './history.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
@@ -195,7 +196,7 @@ function writes (proxy: WebProxy): RouteAsks {
       const definition = revised({ definition: {}, tags: {} }, fields, context)
       await checkRoute({ id: '', name, definition }, proxy, context)
       const row = await context.resources.create(ROUTE.name, name, { definition, keys: [uniqueKeyOf(match)] })
-      return { ...describe(row, proxy, context), notes: [...notes, ...natNotes(to, context.view.separatedOffers)] }
+      return { ...describe(row, proxy, context), notes: [...notes, ...targetNotes(to, context)] }
     }, { needs: 'operator', dryRun: true, announces: true, audit: ({ match }) => match }),
     'route-change': defineAsk(z.strictObject({
       route, to: to.optional(), ...options.shape
@@ -210,7 +211,7 @@ function writes (proxy: WebProxy): RouteAsks {
       })
       const notes = [
         ...removed, ...kept, ...laxerRouteNotes(row.definition, changed.definition, context.view.routes),
-        ...natNotes(to ?? [], context.view.separatedOffers)
+        ...targetNotes(to ?? [], context)
       ]
       return { ...describe(changed, proxy, context), removed, notes }
     }, { needs: 'operator', dryRun: true, announces: true, audit: ({ route }) => route }),
@@ -372,4 +373,8 @@ export const commands: Readonly<Record<string, CommandInput>> = {
       'in maintenance reports no problems.',
     examples: ['hivemind route stats --on all']
   }
+}
+
+function targetNotes (to: Route['to'], { view }: { readonly view: View }): readonly string[] {
+  return [...unknownServiceNotes(to, view.serviceNames), ...natNotes(to, view.separatedOffers)]
 }

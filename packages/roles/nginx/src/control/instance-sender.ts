@@ -1,13 +1,14 @@
 /**
  * Sends the instances of all pools to the shared memory of nginx, so that they change without a reload. They are also
- * saved in a file, which nginx reads when it starts.
+ * saved in a file, which nginx reads when it starts. The file names its node and the machine's boot, because the
+ * node's own instances must pass their checks again after a boot.
  */
 
 import { readFileSync } from 'node:fs'
-import { replaceFileSync } from '@hivemind/system'
+import { bootId, replaceIfSpace } from '@hivemind/system'
 import { FILES } from '../files.ts'
 import { heldPools, withGroups } from '../routes/groups.ts'
-import type { Instance, Pools } from '../routes/instance.ts'
+import { type Instance, isSocket, type Pools } from '../routes/instance.ts'
 import type { Route } from '../routes/route.ts'
 import type { PurgePatterns } from './cache-purge.ts'
 import { askNginx } from './client.ts'
@@ -52,11 +53,15 @@ export class UnusedPools {
 }
 
 export class InstanceSender {
+  /** The name of this node. */
+  node = ''
   readonly #unused = new UnusedPools()
   #saved = readSavedInstances()
   #count = 0
   #sent = ''
   #unsent = 0
+  /** The update for which the disk had no space; null if the file is up to date. */
+  #unwritten: string | null = null
   #sending: Promise<void> = Promise.resolve()
   /** Sends the latest update; null if none waits. */
   #next: (() => Promise<void>) | null = null
@@ -95,11 +100,19 @@ export class InstanceSender {
   /** Make the next `send` repeat everything. That is needed after a restart of nginx. */
   forget (): void { this.#sent = '' }
 
+  /** Write the latest update to the file, if that is still due. On a full disk nginx gets its updates all the same. */
+  save (): void {
+    if (this.#unwritten === null) return
+    if (replaceIfSpace(FILES.instances, this.#unwritten, { mode: 0o644 })) this.#unwritten = null
+  }
+
   async #send (pools: Pools, purges: PurgePatterns, held: readonly string[]): Promise<void> {
     const fields = `"pools":${JSON.stringify(pools)},"purges":${JSON.stringify(purges)},"held":${JSON.stringify(held)}`
     if (fields === this.#sent) return
-    const text = `{"writer":${WRITER},"index":${++this.#count},${fields}}`
-    replaceFileSync(FILES.instances, text, { mode: 0o644, durable: false })
+    const origin = `"node":${JSON.stringify(this.node)},"boot":${JSON.stringify(bootId())}`
+    const text = `{"writer":${WRITER},"index":${++this.#count},${origin},${fields}}`
+    this.#unwritten = text
+    this.save()
     this.#saved = pools
     const answer = await askNginx('PUT', '/instances', text).catch(() => null)
     if (answer?.status !== 200) this.forget()
@@ -109,9 +122,15 @@ export class InstanceSender {
   }
 }
 
-/** The instances that were sent last, also by an earlier process of the role. */
+/** Release 0.1.6 saved neither the node nor the boot. */
+interface SavedUpdate { readonly pools: Pools, readonly node?: string, readonly boot?: string }
+
+/** The instances that were sent last, also by an earlier process of the role. `instances.lua` reads the same ones. */
 export function readSavedInstances (): Pools {
   try {
-    return (JSON.parse(readFileSync(FILES.instances, 'utf8')) as { readonly pools: Pools }).pools
+    const { pools, node, boot } = JSON.parse(readFileSync(FILES.instances, 'utf8')) as SavedUpdate
+    if (boot === bootId()) return pools
+    return Object.fromEntries(Object.entries(pools).map(([name, instances]) =>
+      [name, instances.filter(one => one.node !== node || isSocket(one))]))
   } catch { return {} }
 }

@@ -7,7 +7,7 @@
 
 import { readFileSync } from 'node:fs'
 import { isUdp, type TestResult } from '@hivemind/contracts'
-import { replaceFileSync } from '@hivemind/system'
+import { replaceIfSpace } from '@hivemind/system'
 import * as z from 'zod'
 import { FILES } from '../files.ts'
 import { admitsByName, instancesOf, targetPool } from '../routes/groups.ts'
@@ -204,8 +204,7 @@ export class InstanceTests {
 
   /** There may be thousands of results, so they are saved once in each `run`, and not after each test. */
   #save (): void {
-    this.#isSaved = true
-    replaceFileSync(FILES.baselines, JSON.stringify(Object.fromEntries(this.#results)), { durable: false })
+    this.#isSaved = replaceIfSpace(FILES.baselines, JSON.stringify(Object.fromEntries(this.#results)))
   }
 }
 

@@ -24,7 +24,9 @@ export const admitsByName = ({ groups }: Grouped): boolean =>
   groups?.every(({ instances }) => instances !== undefined) === true
 
 function groupOf (groups: readonly RouteGroup[], { node, name = node, tags = [] }: Instance): RouteGroup | undefined {
-  return groups.find(group => group.instances?.includes(name) ?? tags.includes(group.name)) ??
+  // The name of a node also stands for its registered instances with an ID, which are named `ID.NODE`.
+  const listedAs = name.includes('.') ? node : name
+  return groups.find(group => group.instances?.includes(listedAs) ?? tags.includes(group.name)) ??
     groups.find(group => group.name === OTHERS && group.instances === undefined)
 }
 

@@ -8,7 +8,7 @@
  */
 import { closedRangeOf, GUEST_KINDS, guestLabel, loggedGuest, RETEST_TAG } from '@hivemind/contracts'
 import {
-  addressesOf, availabilityOf, ipFamily, type PublishedService, publishedServices, type RoleState,
+  addressesOf, availabilityOf, didYouMean, ipFamily, type PublishedService, publishedServices, type RoleState,
   SERVICES, serviceAddresses
 } from '@hivemind/role'
 import { canonicalAddress } from '@hivemind/system/sockets'
@@ -27,8 +27,9 @@ export type OwnOffer = Pick<Config, 'service' | 'port' | 'address'>
 export interface Offer extends Pick<Instance, 'nat'> {
   readonly service: string
   readonly node: string
-  /** The name of the instance. It is that of the node, unless a node can have several, as with guests. */
+  /** The ID of its guest, or `ID.NODE` if it was registered with an ID, or else the name of its node. */
   readonly name: string
+  readonly isGuest: boolean
   readonly tags: readonly string[]
   /** The round of tests that the deployer asks for. */
   readonly round?: string
@@ -56,14 +57,17 @@ export function selectOffers (
       service.tags.includes(BALANCER_TAG) || isUntaggedBalancer(service, member)
     // This node can reach itself, whatever others observe.
     const node = { addresses: addressesOf(member), reachable: member.reachable || member.id === self.id }
-    return publishedServices(rows.get(member.id) ?? { facts: {} }).services
+    return publishedServices(rows.get(member.id) ?? { facts: {} }).services.map(one => named(one, member.name))
       .filter(service => !isBalancer(service) && (member.id === self.id || !isForged(service, member.id)))
       .flatMap((service): readonly Offer[] => {
         const addresses = serviceAddresses(node, service)
         const host = addresses.find(one => ipFamily(one) === 4) ?? addresses[0]
         const state = availabilityOf(node, service) ?? (service.health === 'failing' ? null : 'unconfirmed')
-        const { port, tags, instance: name = member.name } = service
-        const offer = { service: service.name, node: member.name, udp: service.protocol === 'udp' }
+        const { port, tags, offerName: name } = service
+        const offer = {
+          service: service.name, node: member.name, udp: service.protocol === 'udp',
+          isGuest: service.instance !== undefined
+        }
         if (host === undefined) return []
         const isOwn = service.address === null || ownsAddress(service, node.addresses, member.id === self.id, rule)
         const refusal = isOwn ? null : closedProblem({ host, port }, rule)
@@ -71,6 +75,16 @@ export function selectOffers (
         return [{ ...offer, name, tags, host, port, state, refusal, ...round && { round }, ...nat && { nat } }]
       })
   })
+}
+
+/**
+ * Name an instance, and leave the field `instance` to guests. An operator chooses the ID of a registration, so that ID
+ * must never pass for a guest's, which opens the networks and routes of applications. Groups select it like a tag.
+ */
+function named (service: PublishedService, node: string): PublishedService & { readonly offerName: string } {
+  const { instance, ...plain } = service
+  if (instance === undefined || service.registered !== true) return { ...service, offerName: instance ?? node }
+  return { ...plain, tags: [...plain.tags, instance], offerName: `${instance}.${node}` }
 }
 
 /**
@@ -106,3 +120,9 @@ function ownsAddress (
   if (closed?.kind === 'application') return instance !== undefined
   return isSelf || ofNode.some(one => closedRangeOf(one)?.what === closed?.what)
 }
+
+/** Warn of targets that no node offers. They are accepted, because a route may come before its service. */
+export const unknownServiceNotes = (to: readonly string[], offered: readonly string[]): readonly string[] => to
+  .flatMap(target => /^service:([^/]+)/.exec(target)?.[1] ?? [])
+  .filter(service => !offered.includes(service))
+  .map(service => `no node offers a service "${service}" at present${didYouMean(service, offered)}`)

@@ -5,7 +5,7 @@ import {
   SHADOW_TALLIES, SHADOWS_MAX, type ShadowExample, type ShadowTally, shadowFactName, shadowTally
 } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { type Endpoint, replaceFileSync } from '@hivemind/system'
+import { type Endpoint, replaceIfSpace } from '@hivemind/system'
 import * as z from 'zod'
 import { FILES } from '../files.ts'
 import { idleShadowProblem } from '../problems.ts'
@@ -73,7 +73,7 @@ export class Shadows {
     publish(SHADOW_TALLIES.name, facts)
     this.#published = { text, atMs: performance.now() }
     if (this.#runs.size === 0) rmSync(FILES.shadows, { force: true })
-    else replaceFileSync(FILES.shadows, text, { mode: 0o600, durable: false })
+    else replaceIfSpace(FILES.shadows, text)
   }
 
   /** Stop all runs. When the role starts again, they continue with the saved tallies. */

@@ -6,18 +6,19 @@ import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Context, type Metric, type Problem, type Self, steadyNow } from '@hivemind/role'
-import { readIfAny, replaceFileSync, SelfCheck } from '@hivemind/system'
+import { isOutOfSpace, readIfAny, replaceFileSync, SelfCheck } from '@hivemind/system'
 import { type Access, decideAccess, nextChange } from '../shared/access.ts'
 import { USERS } from '../shared/user.ts'
 import { Withdrawals } from '../shared/withdrawals.ts'
 import { addressOf, allTargets, type Config, groupsWithTargets } from './config.ts'
 import { type Endpoint, isHidden, onlyAddressOf } from './discovery/endpoints.ts'
 import { partlyClosed } from './gate/targets.ts'
+import { isLoggedIn } from './limits.ts'
 import { proxyMetrics } from './metrics.ts'
 import { proxyProblems } from './problems.ts'
 import { digestOf, endSession, FILES, LISTENER_VERSION, type ListenerSettings, readState } from './sessions.ts'
 import { authorizedKeys, linesOfPresentKeys, refusedKeys, splitLines, withoutPatterns } from './sshd/files.ts'
-import { ProxyProbe } from './sshd/probe.ts'
+import { hasSpaceForLogins, ProxyProbe } from './sshd/probe.ts'
 import { prepareAccounts, removeAccounts, SshdSetup } from './sshd/setup.ts'
 import { PROGRAM, Statistics } from './statistics.ts'
 import { removePamService } from './system-accounts/pam.ts'
@@ -54,6 +55,8 @@ export class SshProxy {
   #written: KeysFile = { text: '', lines: [] }
   #joined: KeysFile = { text: '', lines: [] }
   #isServing = false
+  /** Whether the last change of users or settings did not fit on the disk. */
+  #hasUnwrittenChange = false
   readonly #sshd = new SshdSetup()
   readonly #probe = new ProxyProbe()
   readonly #check = new SelfCheck()
@@ -88,13 +91,16 @@ export class SshProxy {
       const { names } = accounts
       const served = names === null ? access : access.filter(({ name }) => names.has(name))
       await this.#apply(served, context)
+      this.#hasUnwrittenChange = false
       const allowed = access.filter(({ refusal }) => refusal === null).length
       this.#facts = { index: context.index, digest, users: users.length, allowed, problem: accounts.problem }
     } catch (error) {
       if (context.signal.aborted) throw error
+      this.#hasUnwrittenChange = isOutOfSpace(error)
       this.#facts = { ...this.#facts, problem: (error as Error).message.slice(0, 300) }
       throw error
     } finally {
+      this.#checkSpace()
       const endpoint = this.#endpoint(context)
       context.publish(USERS, { users: this.#facts, targets: groupsWithTargets(context.config), endpoint })
     }
@@ -123,7 +129,9 @@ export class SshProxy {
   /** Publish how full the node is, once it serves its users. */
   async publishSessions (context: ProxyContext): Promise<void> {
     const { allowed, users } = this.#facts
-    if (this.#isServing) await this.#statistics.publishSessions(context, `${allowed} of ${users} users may log in`)
+    // After a restart on a full disk, the offer of the last process must be withdrawn.
+    if (!this.#isServing && !this.#hasUnwrittenChange) return
+    await this.#statistics.publishSessions(context, `${allowed} of ${users} users may log in`)
   }
 
   reportConnections (context: ProxyContext): void { if (this.#isServing) this.#statistics.reportConnections(context) }
@@ -132,11 +140,17 @@ export class SshProxy {
     await this.#statistics.publishUsage(context, this.#isConfirmed && !context.degraded)
   }
 
-  async probe (): Promise<void> { if (this.#isServing) await this.#check.run(async () => await this.#probe.run()) }
+  async probe (): Promise<void> {
+    if (!this.#isServing) return
+    this.#checkSpace()
+    await this.#check.run(async () => await this.#probe.run())
+  }
+
+  #checkSpace (): void { this.#statistics.lacksSpace = this.#hasUnwrittenChange || !hasSpaceForLogins() }
 
   problems ({ self, view, config }: ProxyContext): readonly Problem[] {
-    const { load } = this.#statistics
-    const areAllFull = load !== null && view.candidates(load).length === 0
+    const { load, lacksSpace } = this.#statistics
+    const areAllFull = load !== null && !lacksSpace && view.candidates(load).length === 0
     return proxyProblems({
       node: self.name, isWaiting: !this.#isConfirmed && !config.admitUnconfirmed, failure: this.#facts.problem,
       ...this.#sshd.problems, areAllFull, pool: areAllFull ? view.proxyPool() : undefined,
@@ -176,7 +190,12 @@ export class SshProxy {
     if (present === null || settings === null) return
     const left = linesOfPresentKeys(lines, present === this.#written.text ? this.#written.lines : splitLines(present))
     if (this.#textOf(left) === present || (await context.process(PROGRAM).status()).pid === null) return
-    await this.#applyFiles(left, settings, context)
+    try {
+      await this.#applyFiles(left, settings, context)
+    } catch (error) {
+      if (isOutOfSpace(error)) endSessionsWithout(this.#textOf(left))
+      throw error
+    }
   }
 
   async #apply (access: readonly Access[], context: ProxyContext): Promise<void> {
@@ -223,6 +242,13 @@ export class SshProxy {
       await delay(POLL_MS, undefined, { signal: context.signal })
     }
   }
+}
+
+/** On a full disk the listener cannot get the new keys, so the role ends every session whose line has changed. */
+function endSessionsWithout (authorizedKeys: string): void {
+  const lines = new Set(authorizedKeys.split('\n'))
+  for (const connection of readState()?.connections ?? [])
+    if (isLoggedIn(connection) && !lines.has(connection.line)) endSession(connection)
 }
 
 /**

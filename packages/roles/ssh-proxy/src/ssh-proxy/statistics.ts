@@ -34,6 +34,8 @@ const countSessions = (): number | undefined => readState()?.connections.filter(
 
 export class Statistics {
   readonly allowances = new Allowances()
+  /** A proxy whose disk is full can neither count a new session nor apply a change, so it leaves DNS. */
+  lacksSpace = false
   readonly #accounting = new Accounting()
   #countedMs = -Infinity
   /** When the end of a session last caused a report. */
@@ -71,14 +73,15 @@ export class Statistics {
     this.#hasRoom = isAccepting(used, capacity, config.hysteresis, this.#hasRoom)
     const percent = megabits / bandwidthOf(config, self.name) * 100
     this.#hasBandwidth = isAccepting(percent, 100, BANDWIDTH_HYSTERESIS, this.#hasBandwidth)
-    const accepting = this.#hasRoom && this.#hasBandwidth && !view.isDraining && view.isSpare !== true
+    const isClosed = view.isDraining || this.lacksSpace
+    const accepting = this.#hasRoom && this.#hasBandwidth && !isClosed && view.isSpare !== true
     const load: Load = { used, capacity, accepting }
     this.#load = load
     const facts = { ...load, megabits: Math.round(megabits) }
     const room = Math.max(config.room, view.poolRoom ?? 0)
     const standby = !chooseCandidates(view.candidates(load), { ...config, room }).has(self.id)
     // A standby would be in DNS when all are full. But a full proxy still takes clients, who cannot reach this one.
-    const isOffered = !view.isDraining && !(isHidden(config, self.name, view) && view.hasOpenProxy())
+    const isOffered = !isClosed && !(isHidden(config, self.name, view) && view.hasOpenProxy())
     const address = onlyAddressOf(config, self.name, view)
     const offer = JSON.stringify([accepting, standby, isOffered, address])
     const text = JSON.stringify({ facts, offer })

@@ -12,6 +12,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' problems-unknown': {"about":["node","role"],"reporter":"own-node","hidesOthers":true},
   ' unconfirmed': {"about":["node","role","cluster"],"reporter":"voter","hidesOthers":true},
   ' link-broken': {"about":["node"],"reporter":"voter"},
+  ' service-down': {"about":["service"],"reporter":"voter"},
   ' events-refused': {"about":["cluster"],"reporter":"voter"},
   ' cluster-size': {"about":["cluster"],"reporter":"voter"},
   ' many-join-tokens': {"about":["cluster"],"reporter":"voter"},
@@ -94,6 +95,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'hivemind-deployer app-write-refused': {"about":["app"]},
   // dns
   'dns not-answering': {"about":["role"]},
+  'dns clients-refused': {"about":["role"]},
   'dns records-left-out': {"about":["zone"]},
   'dns secondary-stale': {"about":["zone"]},
   'dns update-fails': {"about":["zone"]},
@@ -123,6 +125,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'floating-ip invalid-address': {"about":["address"]},
   // host
   'host check-fails': {"about":["service"]},
+  'host check-flaps': {"about":["service"],"impact":"aside"},
   'host loopback-only': {"about":["service"]},
   // hypervisor
   'hypervisor guest-fails': {"about":["vm"]},

@@ -41,12 +41,13 @@ export function limitLosses (losses: readonly string[]): string[] {
 
 interface Hooks {
   readonly losses?: Losses
+  readonly initialConfig?: (config: unknown) => Readonly<Record<string, unknown>>
   readonly checkResource?: (row: ResourceRow, view: unknown, config: unknown, write: ResourceWrite) => ResourceVerdict
 }
 
 /** The query of a role that has the hook, by its name. */
 export function lossesAsk (
-  { losses, checkResource }: Hooks, settings: z.ZodType, withDefaults: WithDefaults
+  { losses, checkResource, initialConfig }: Hooks, settings: z.ZodType, withDefaults: WithDefaults
 ): Readonly<Record<string, Ask>> {
   if (losses === undefined) return {}
   const stored = resource.transform(row => withDefaults(row))
@@ -62,6 +63,11 @@ export function lossesAsk (
   })
   const answer = ({ changes }: z.output<typeof input>, { view, config, caller }: AskContext<unknown>): string[] =>
     limitLosses(changes.flatMap(change => {
+      if (change.type === 'settings') {
+        // An update puts back the initial settings that the role has, so a file that omits them does not lose them.
+        const kept = Object.entries(initialConfig?.(change.config) ?? {}).filter(([name]) => name in Object(config))
+        return losses({ ...change, config: { ...Object.fromEntries(kept), ...Object(change.config) } }, view, config)
+      }
       if (change.type !== 'resource' || change.after === null) return losses(change, view, config)
       // A write that the role refuses takes nothing away, and neither do the fields that the role puts back.
       const write = { isAdmin: caller.isAdmin, before: change.before?.definition }

@@ -21,13 +21,15 @@ const serviceFact = z.object({
   address: z.string().refine(text => ipFamily(text) !== 0).optional(),
   health: z.enum(['unknown', 'passing', 'failing']),
   reason: z.string().max(256).default(''),
-  standby: z.boolean().default(false)
+  standby: z.boolean().default(false),
+  /** Set if it comes from `hivemind service register`. Nodes before release 0.1.7 do not say so. */
+  registered: z.boolean().optional()
 })
 
 /** A service as one node publishes it. */
 export interface PublishedService extends Omit<z.output<typeof serviceFact>, 'address'> {
   readonly name: string
-  /** Tells apart several instances on one node, such as guests. It is a label of DNS. */
+  /** Tells apart several instances on one node: the ID of a guest, or of a registration. It is a label of DNS. */
   readonly instance?: string
   /** Null for the addresses of the node. */
   readonly address: string | null

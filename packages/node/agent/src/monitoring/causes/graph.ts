@@ -39,6 +39,11 @@ export function partsOf (object: string): Pick<Resource, 'kind' | 'name'> {
 const link = (object: string, on: string): Dependency =>
   ({ object, on, type: /^(node|role|secret)\//.test(on) ? 'shared' : 'part' })
 
+/** An instance with an ID is an object of its own, between its service and its node. */
+const registrationLinks = ({ service, node, id }: Registration): readonly Dependency[] => id === undefined
+  ? [link(`service/${service}`, `node/${node}`)]
+  : [link(`service/${service}`, `service/${service}/${id}`), link(`service/${service}/${id}`, `node/${node}`)]
+
 /** `app/shop` for its part `app/shop/web`. */
 export const wholeOf = (object: string): string => object.split('/', 2).join('/')
 
@@ -123,7 +128,7 @@ export class DependencyGraph {
     this.#observed = Map.groupBy([
       ...reportedLinks(seen.problems, definitions),
       ...furtherTunnels(seen.problems),
-      ...(seen.registrations ?? []).map(({ service, node }) => link(`service/${service}`, `node/${node}`)),
+      ...(seen.registrations ?? []).flatMap(registrationLinks),
       ...(seen.silent ?? []).map(node => link('cluster', `node/${node}`))
     ], ({ object }) => object)
   }

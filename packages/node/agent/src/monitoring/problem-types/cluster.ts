@@ -16,6 +16,13 @@ export interface BrokenLinks {
   readonly others: readonly string[]
 }
 
+/** A service, and the nodes on which it has lost its instances. */
+export interface LostService {
+  readonly service: string
+  readonly unreachable: readonly string[]
+  readonly failing: readonly string[]
+}
+
 export const NAMES_SHOWN = 3
 
 export const someNames = (names: readonly string[]): string =>
@@ -81,6 +88,23 @@ export const CLUSTER_TYPES = {
         'routes in both directions.'),
       step(`If ${voter} is behind NAT, move its vote: `, hivemind`cp replace ${voter} NEW`)
     ]
+  }),
+
+  'service-down': defineProblem({
+    about: ['service'], reporter: 'voter', severity: 'critical',
+    meaning: 'Every instance of a [registered service](../how-to/dns.md#when-a-service-is-down) fails its check, ' +
+      'or is on an unreachable node.',
+    advice: 'Start an instance. If the service is no longer needed, deregister it, or drain or remove its dead node.',
+    cause: ({ service, unreachable, failing }: LostService) => `service ${service} has no working instance: ${[
+      ...failing.length === 0 ? [] : [`its check fails on ${someNames(failing)}`],
+      ...unreachable.length === 0 ? [] : [`${someNames(unreachable)} cannot be reached`]
+    ].join(', and ')}`,
+    remedy: ({ unreachable: [node] }) => node === undefined
+      ? [step('Start an instance. To see why their checks fail: ', hivemind`service list --on all`)]
+      : [
+          step(`Start ${node} again, or register the service on another node.`),
+          step('If the service is no longer needed there: ', hivemind`node drain ${node}`)
+        ]
   }),
 
   'events-refused': defineProblem({

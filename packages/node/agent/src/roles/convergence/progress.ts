@@ -1,11 +1,10 @@
 /** What this node answers when it is asked how far it has followed the cluster. */
 import { fenceOf } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
-import type { FeedVersion, HeldRoleProgress, NodeProgress, SERVICES } from '@hivemind/role/protocol'
+import type { FeedVersion, HeldRoleProgress, NodeProgress } from '@hivemind/role/protocol'
+import { SERVICES_TOPIC as TOPIC } from '../../facts/topics.ts'
 
 export const PROGRESS_CALL = 'node-progress'
-/** Written out, because a node without roles does not load the SDK. */
-const TOPIC: typeof SERVICES = 'services'
 
 /** What the roles have got is read before they are asked, and what they have published afterwards. */
 export async function progressOf (

@@ -2,8 +2,8 @@
  * Facts that the roles of this node publish on topics, and the instances of services that they offer (`context.serve`).
  * A topic has one set of facts for each node, so those of all its roles are merged here.
  *
- * Instances are saved, so that they stay in DNS while an agent that was killed starts again. The file is not flushed:
- * after a power failure the roles offer them again.
+ * Instances are saved, so that they stay in DNS while an agent that was killed starts again. After a boot they count as
+ * failing until their roles offer them again.
  */
 import { readFileSync } from 'node:fs'
 import { HivemindError } from '@hivemind/base'
@@ -11,12 +11,15 @@ import { roleErrorOf, SERVICES, type ServedInstance, serveRequest } from '@hivem
 import { replaceFileSync } from '@hivemind/system'
 import type { Logger } from '../../os/logging.ts'
 import type { RoleCaller } from '../requests/role-requests.ts'
+import { type Facts, NOT_CHECKED, type SavedInstances } from './saved-instances.ts'
 
-type Facts = Readonly<Record<string, unknown>>
+/** Nobody checks the saved instances of a role that does not start, so they are withdrawn after this time. */
+const INHERITED_MS = 60_000
 
 interface RoleFactsOptions {
-  /** Where instances are saved. */
+  /** Where the offers of `context.serve` are saved. */
   readonly file: string
+  readonly saved: SavedInstances
   /** Replace all facts of this node on a topic. */
   readonly publish: (topic: string, facts: Facts) => void
   /** Whether a program of a role is ready. */
@@ -29,6 +32,8 @@ interface Served {
   /** Revision of the role that offered it last. */
   readonly revision: number
   readonly instance: ServedInstance
+  /** The boot of the machine in which it was offered. Release 0.1.6 saved none. */
+  readonly bootId?: string
   /** Why the instance gets no traffic; empty when it does. */
   readonly reason: string
   /** When that began, in wall-clock milliseconds. */
@@ -44,15 +49,25 @@ export class RoleFacts {
   readonly #served: Map<string, Served>
   /** Whether instances of the last agent were not published yet. */
   #isRestored: boolean
+  /** The roles whose instances are still those that the last agent saved. */
+  readonly #inherited: Set<string>
 
   constructor (options: RoleFactsOptions) {
     this.#options = options
     this.#served = new Map(loadServed(options.file))
+    const { published } = options.saved.read()
+    this.#facts.set(SERVICES, new Map(Object.entries(published)))
+    this.#inherited = new Set(Object.keys(published))
     this.#isRestored = this.#served.size > 0
+    setTimeout(() => this.#withdrawInherited(), INHERITED_MS).unref()
   }
 
+  #withdrawInherited (): void { for (const role of this.#inherited) this.publish(role, SERVICES, {}) }
+
   /** Roles that offer services. */
-  get roles (): readonly string[] { return [...this.#served.values()].map(({ role }) => role) }
+  get roles (): readonly string[] {
+    return [...Array.from(this.#served.values(), ({ role }) => role), ...this.#inherited]
+  }
 
   /**
    * The instances of a role that balancers should send traffic to, as soon as their programs run. An instance with
@@ -69,6 +84,7 @@ export class RoleFacts {
   publish (role: string, topic: string, facts: Facts): void {
     const roles = this.#facts.get(topic) ?? new Map<string, Facts>()
     this.#facts.set(topic, roles)
+    if (topic === SERVICES) this.#inherited.delete(role)
     if (Object.keys(facts).length === 0) roles.delete(role)
     else roles.set(role, facts)
     this.#publishTopic(topic)
@@ -89,7 +105,8 @@ export class RoleFacts {
     const before = this.#served.get(service)
     if (instance === null) this.#served.delete(service)
     else this.#served.set(service, this.#withHealth({
-      role: role.id, revision: role.revision, instance, reason: before?.reason ?? '', since: before?.since ?? Date.now()
+      role: role.id, revision: role.revision, instance, bootId: this.#options.saved.bootId,
+      reason: before?.reason ?? '', since: before?.since ?? Date.now()
     }))
     this.#change()
   }
@@ -124,10 +141,15 @@ export class RoleFacts {
 
   /** @returns the same object when nothing changed */
   #withHealth (served: Served): Served {
-    const { role, instance: { accepting, process } } = served
-    const isDown = process !== undefined && !this.#options.isOnline(role, process)
-    const reason = isDown ? `its process ${process} is not online` : accepting ? '' : 'it accepts no new work'
+    const reason = this.#reasonOf(served)
     return reason === served.reason ? served : { ...served, reason, since: Date.now() }
+  }
+
+  #reasonOf ({ role, bootId, instance: { accepting, process } }: Served): string {
+    const { saved, isOnline } = this.#options
+    if (bootId !== undefined && bootId !== saved.bootId) return NOT_CHECKED
+    if (process !== undefined && !isOnline(role, process)) return `its process ${process} is not online`
+    return accepting ? '' : 'it accepts no new work'
   }
 
   #change (): void {
@@ -142,19 +164,23 @@ export class RoleFacts {
   #servedFacts (): ReadonlyArray<readonly [string, unknown]> {
     return [...this.#served]
       .filter(([service, { instance }]) => instance.yields !== true || this.#publisherOf(service) === undefined)
-      .map(factOf)
+      .map(([service, served]) => factOf([service, this.#withHealth(served)]))
   }
 
   /** Of two roles with the same fact, the first one keeps it. */
   #publishTopic (topic: string): void {
-    const merged = new Map<string, unknown>(topic === SERVICES ? this.#servedFacts() : [])
-    for (const [role, facts] of this.#facts.get(topic) ?? []) {
+    const served = topic === SERVICES ? this.#servedFacts() : []
+    const published = this.#facts.get(topic) ?? new Map<string, Facts>()
+    const merged = new Map<string, unknown>(served)
+    for (const [role, facts] of published) {
       for (const [key, value] of Object.entries(facts)) {
         if (!merged.has(key)) merged.set(key, value)
         else this.#options.log.warn({ role, topic, key }, 'the fact is left out, since another role publishes it')
       }
     }
     this.#options.publish(topic, Object.fromEntries(merged))
+    if (topic === SERVICES)
+      this.#options.saved.save({ served: Object.fromEntries(served), published: Object.fromEntries(published) })
   }
 }
 

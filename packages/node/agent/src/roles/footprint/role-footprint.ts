@@ -7,6 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
 import { isCompatible, type ReleaseReason } from '@hivemind/role/protocol'
+import { bootId } from '@hivemind/system'
 import { ObservationFeed } from '../../facts/observations.ts'
 import { type NodeServices, roleDirectory } from '../process/node-services.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
@@ -19,6 +20,7 @@ import { CleanupRecords, type WorkedRole } from './cleanup-records.ts'
 import type { CrashLoop } from './program-exits.ts'
 import { type ProgramOutput, Programs } from './programs.ts'
 import { RoleFacts } from './role-facts.ts'
+import { SavedInstances } from './saved-instances.ts'
 
 const CATCH_UP_MS = 5_000
 const CATCH_UP_AGAIN_MS = 1_000
@@ -44,7 +46,8 @@ export class RoleFootprint {
     this.#supervisorOptions = supervisorOptions
     const { publish, log } = node
     this.#facts = new RoleFacts({
-      file: roleDirectory(node, '.served'), publish, log, isOnline: (role, name) => this.#programs.isOnline(role, name)
+      file: roleDirectory(node, '.served'), saved: new SavedInstances(node.dataDirectory, bootId()), publish, log,
+      isOnline: (role, name) => this.#programs.isOnline(role, name)
     })
     this.#programs = new Programs(node, () => this.#facts.update())
     this.#cleanups = new CleanupRecords(node.dataDirectory)

@@ -1,16 +1,70 @@
-/** Which services of a role an update waits for. */
+/** Which services of a role an update waits for, and what becomes of instances at a restart and at a boot. */
 import { join } from 'node:path'
 import { SERVICES } from '@hivemind/role/protocol'
-import t from 'tap'
+import t, { type Test } from 'tap'
+import { until } from '../../../../../../test/support/until.ts'
 import { RoleFacts } from '../../../src/roles/footprint/role-facts.ts'
+import { type Facts, SavedInstances } from '../../../src/roles/footprint/saved-instances.ts'
 import type { RoleCaller } from '../../../src/roles/requests/role-requests.ts'
 
+const caller = { role: { id: 'nginx', revision: 1, publishes: [SERVICES] } } as unknown as RoleCaller
+const instance = { port: 80, protocol: 'tcp', tags: [], accepting: true, standby: false }
+const registered = { 'service/wiki': { port: 81, health: 'passing' } }
+
+const healthIn = (facts: Facts): string =>
+  Object.entries(facts).map(([key, fact]) => `${key.split('/')[1]} ${Object(fact).health}`).sort().join(', ')
+
+function startAgent (directory: string, bootId: string) {
+  const saved = new SavedInstances(directory, bootId)
+  let published = saved.readMerged()
+  const facts = new RoleFacts({
+    file: join(directory, 'served'), saved, isOnline: () => true, log: { warn: () => {} },
+    publish: (_topic, all) => { published = all }
+  })
+  const health = (): string => healthIn(published)
+  return { facts, health, flushed: async () => await until(() => healthIn(saved.readMerged()) === health()) }
+}
+
+/** @returns the data directory of an agent that has offered one service and published another */
+async function usedDirectory (t: Test): Promise<string> {
+  const directory = t.testdir({ roles: {} })
+  const { facts, flushed } = startAgent(directory, 'first')
+  facts.serve(caller, { service: 'web', instance })
+  facts.publish('host', SERVICES, registered)
+  await flushed()
+  return directory
+}
+
 t.test('an instance with "yields" is not offered to balancers for admission', async t => {
-  const file = join(t.testdir(), 'served.json')
-  const facts = new RoleFacts({ file, publish: () => {}, isOnline: () => true, log: { warn: () => {} } })
-  const caller = { role: { id: 'nginx', revision: 1, publishes: [SERVICES] } } as unknown as RoleCaller
-  const instance = { port: 80, protocol: 'tcp', tags: [], accepting: true, standby: false }
+  const { facts, flushed } = startAgent(t.testdir({ roles: {} }), 'first')
   facts.serve(caller, { service: 'web', instance: { ...instance, yields: true } })
   facts.serve(caller, { service: 'shop', instance })
   t.same(facts.offered('nginx'), [{ service: 'shop', port: 80 }])
+  await flushed()
+})
+
+t.test('after a restart of the agent, the instances of a role stay until that role publishes', async t => {
+  const { facts, health, flushed } = startAgent(await usedDirectory(t), 'first')
+  t.equal(health(), 'web passing, wiki passing')
+  facts.update()
+  t.equal(health(), 'web passing, wiki passing')
+  facts.publish('host', SERVICES, {})
+  t.equal(health(), 'web passing')
+  await flushed()
+})
+
+t.test('after a boot, each instance fails until its role offers it again, even if the agent restarts', async t => {
+  const directory = await usedDirectory(t)
+  const booted = startAgent(directory, 'second')
+  t.equal(booted.health(), 'web failing, wiki failing')
+  booted.facts.publish('host', SERVICES, registered)
+  t.equal(booted.health(), 'web failing, wiki passing')
+  await booted.flushed()
+
+  const { facts, health, flushed } = startAgent(directory, 'second')
+  facts.update()
+  t.equal(health(), 'web failing, wiki passing')
+  facts.serve(caller, { service: 'web', instance })
+  t.equal(health(), 'web passing, wiki passing')
+  await flushed()
 })

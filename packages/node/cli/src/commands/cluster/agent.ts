@@ -202,7 +202,8 @@ const MEMBER_FILES = [
   'agent.json', 'wal', 'db', 'identity.key', 'secrets.key', 'role-code', 'roles/.outcomes', 'roles/.worked', 'boots',
   'join-token', 'join-tags.json', 'rejoin.json', 'peers.json', 'failures.json', 'repair.json', 'quarantine.json',
   'problems', 'problem-history.json', 'https.json', 'https-certificate.pem', 'https-key.pem', 'last-error.json',
-  'refused-copy', 'disk-stamp', 'rolled-back', 'nat.json', 'address-device', 'member.json'
+  'refused-copy', 'disk-stamp', 'rolled-back', 'nat.json', 'address-device', 'roles/.instances', 'leader-contact',
+  'member.json'
 ] as const
 
 export const agentReset = defineCommand({

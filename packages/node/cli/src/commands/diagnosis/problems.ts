@@ -44,10 +44,14 @@ export const problems = defineCommand({
         exit = complete ? EXIT.ok : EXIT.degraded
         const verdict = status && verdictOf(status.item, status.meta)
         const unlisted = verdict?.reasons.filter(({ rule, listed }) => !listed && rule !== 'incomplete') ?? []
+        // These explain the listed problems, which after a restart are there before them.
+        const causes = unlisted.filter(({ rule, severity }) =>
+          rule === 'no-quorum' || (rule === 'disk' && severity === 'critical'))
         const presentText = (style: Style): string =>
           [
+            ...causes.map(reason => reasonText(reason, style)),
             problemsText(items, style),
-            ...unlisted.map(reason => reasonText(reason, style)),
+            ...unlisted.filter(reason => !causes.includes(reason)).map(reason => reasonText(reason, style)),
             complete ? '' : INCOMPLETE
           ]
             .filter(text => text !== '')

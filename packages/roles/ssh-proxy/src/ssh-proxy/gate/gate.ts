@@ -317,7 +317,11 @@ export class Gate implements RequestHandlers {
     if (limit !== null && this.#canGuard && !pending.isGuarded) return this.#dismiss(pending, aboutUser(line, limit))
     if (limit !== null) return void this.#dismissAtLimit(pending, line, limit)
     const session = { ...pending, user: grantOf(line).user, key, line }
-    recordUser(session.id, session.user)
+    try {
+      recordUser(session.id, session.user)
+    } catch (error) {
+      return this.#dismiss(pending, aboutUser(line, `the traffic cannot be counted: ${(error as Error).message}`))
+    }
     logLogin('accepted', session.from, session.user)
     this.#sessions.set(session.pid, session)
     this.#changed()

@@ -2,8 +2,9 @@
  * The evidence that a proxy can take logins: its listener answers, and sshd accepts its files. A connection to the port
  * would show both, but it would count against the limits, and be logged as a failed login.
  */
+import { rmSync, statfsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { firstAnswer, run } from '@hivemind/system'
+import { firstAnswer, replaceIfSpace, run } from '@hivemind/system'
 import { SSHD } from '../config-check.ts'
 import { FILES, makeRuntimeDirectory, readState } from '../sessions.ts'
 
@@ -12,6 +13,19 @@ const SSHD_EVERY_MS = 60_000
 const SSHD_TIMEOUT_MS = 10_000
 /** No session has the process ID 0, so a listener answers this with `no`, and logs nothing. */
 const QUESTION = 'connect 0\n'
+
+/** With less free space, only a write tells whether this account may use the blocks that are reserved for root. */
+const AMPLE_BYTES = 1024 * 1024
+const TEST_FILE = 'space-test'
+
+/** Each login needs a new file, in which its traffic is counted. */
+export function hasSpaceForLogins (): boolean {
+  const { bavail, bsize, ffree } = statfsSync('.')
+  if (bavail * bsize >= AMPLE_BYTES && ffree > 0) return true
+  const isWritten = replaceIfSpace(TEST_FILE, Buffer.alloc(bsize))
+  rmSync(TEST_FILE, { force: true })
+  return isWritten
+}
 
 export class ProxyProbe {
   #testedMs = -Infinity

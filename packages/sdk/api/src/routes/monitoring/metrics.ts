@@ -37,7 +37,8 @@ const usageList = list('NodeUsageList', nodeUsage)
 const serviceInstance = z.object({
   service: z.string(), node: z.string(), address: z.string(), port: count, protocol: z.enum(['tcp', 'udp']),
   tags: z.array(z.string()),
-  instance: z.string().optional().meta({ description: 'Tells apart several on one node. Those of guests have it.' }),
+  instance: z.string().optional().meta({ description: 'The ID of its guest, or that of its registration.' }),
+  registered: z.boolean().optional().meta({ description: 'True if it comes from service register; since 0.1.7.' }),
   standby: z.boolean().meta({ description: 'Whether it gets traffic only while no other instance can.' }),
   health: z.enum(['unknown', 'passing', 'failing']),
   reason: z.string().meta({ description: 'Why it does not pass, if that is known.' })

@@ -5,7 +5,9 @@
  * The probes ignore the problems of the cluster, which `verdictOf` judges. A load balancer or a supervisor must not
  * drop a working agent because a certificate expires or another node is down.
  */
+
 import type { Health, HealthLevel } from '@hivemind/api'
+import { metaOf } from '../../../status/status.ts'
 import type { AnyCall, HandlersOf, Service } from '../../call/call.ts'
 
 type Check = Health['checks'][number]
@@ -48,7 +50,7 @@ function checksOf ({ node, stopping, tickMs }: Service): readonly Check[] {
   const lag = view.commitIndex - view.appliedIndex
   const delay = `p99 delay ${eventLoopDelayMs.toFixed(1)} ms, at most ${EVENT_LOOP_DELAY_MS_MAX} ms is healthy`
   const damage = repair === null ? '' : `the log lost entries through index ${repair.index} and is being repaired`
-  const leaderAge = `the last sign of a working leader was ${view.ageTicks * tickMs} ms ago`
+  const leaderAge = `the last sign of a working leader was ${metaOf({ node, tickMs }).ageMs} ms ago`
   return [
     check('agent', 'event-loop', eventLoopDelayMs <= EVENT_LOOP_DELAY_MS_MAX, delay),
     check(

@@ -2,14 +2,13 @@
  * The handlers for metrics, the resource usage of nodes, and service discovery. The targets for Prometheus have the
  * format of its `http_sd_configs`.
  */
-import { errorOf, METRICS_MEDIA, type NodeUsage, type ServiceInstance, type TargetGroup } from '@hivemind/api'
+import { errorOf, METRICS_MEDIA, type NodeUsage, type TargetGroup } from '@hivemind/api'
 import { usageSample } from '@hivemind/api/requests'
-import { HivemindError, parsePeerAddress } from '@hivemind/base'
-import { isUnreachable } from '@hivemind/control'
+import { HivemindError } from '@hivemind/base'
 import type { MemberView } from '@hivemind/kernel'
-import { publishedServices, SERVICES } from '@hivemind/role/protocol'
+import { SERVICES } from '@hivemind/role/protocol'
 import { SAMPLES_MAX } from '../../../facts/node-usage.ts'
-import { parseFacts } from '../../../facts/observations.ts'
+import { instancesIn } from '../../../monitoring/services/instances.ts'
 import { nodeTargets, serviceTargets } from '../../../monitoring/targets.ts'
 import { exposition, olderText } from '../../../status/metrics.ts'
 import { accepts, type Call, type HandlersOf, list } from '../../call/call.ts'
@@ -35,14 +34,8 @@ export const handlers: HandlersOf<'metrics'> = {
     const { node: { monitor }, query: { service: wanted } } = call
     const remote = monitor.knowsAll ? null : await call.reads.fromLeader('service-list', call)
     if (remote !== null) return { ...list(call, 'ServiceInstanceList', remote.items), complete: remote.complete }
-    const [control, published] = [call.node.control(), monitor.topic(SERVICES)]
-    const items = [...control.members.values()].flatMap(({ id, name: node, addresses: [first = '127.0.0.1'] }) =>
-      publishedServices({ facts: parseFacts(published.get(id)?.contents.facts ?? []) }).services
-        .filter(({ name }) => wanted === undefined || name === wanted)
-        .map(({ name, address, health, reason, ...rest }): ServiceInstance => ({
-          service: name, node, address: address ?? parsePeerAddress(first, 1).host, ...rest,
-          ...isUnreachable(control, id) ? { health: 'unknown', reason: 'its node is unreachable' } : { health, reason }
-        })))
+    const items = instancesIn(call.node.control(), monitor.topic(SERVICES))
+      .filter(({ service }) => wanted === undefined || service === wanted)
     return { ...list(call, 'ServiceInstanceList', items), complete: monitor.knowsAll }
   },
 

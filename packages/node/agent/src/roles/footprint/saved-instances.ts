@@ -1,0 +1,76 @@
+/**
+ * The instances of services that this node has published last, with the kernel's boot ID.
+ *
+ * The first facts of a new agent replace all earlier ones, and its roles need seconds to start. So the agent publishes
+ * the saved instances at once: unchanged if only the agent has restarted, and as failing if the machine has booted.
+ */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { replaceFile } from '@hivemind/system'
+
+export type Facts = Readonly<Record<string, unknown>>
+
+export interface Instances {
+  /** The facts of `context.serve`. */
+  readonly served: Facts
+  /** The facts of `context.publish`, by role. */
+  readonly published: Readonly<Record<string, Facts>>
+}
+
+export const NOT_CHECKED = 'not checked since the boot'
+const RETRY_MS = 5_000
+
+const mapValues = <From, To>(record: Readonly<Record<string, From>>, map: (value: From) => To): Record<string, To> =>
+  Object.fromEntries(Object.entries(record).map(([key, value]) => [key, map(value)]))
+
+const asFailing = (facts: Facts): Facts =>
+  mapValues(facts, fact => ({ ...Object(fact), health: 'failing', reason: NOT_CHECKED, since: Date.now() }))
+
+export class SavedInstances {
+  readonly bootId: string
+  readonly #file: string
+  #wanted = ''
+  #written = ''
+  #isWriting = false
+
+  constructor (dataDirectory: string, bootId: string) {
+    this.#file = join(dataDirectory, 'roles', '.instances')
+    this.bootId = bootId
+  }
+
+  /** A missing or damaged file has no instances. */
+  read (): Instances {
+    try {
+      const saved = JSON.parse(readFileSync(this.#file, 'utf8')) as Instances & { readonly bootId: string }
+      const restore = (facts: Facts): Facts => saved.bootId === this.bootId ? { ...facts } : asFailing(facts)
+      return { served: restore(saved.served), published: mapValues(saved.published, restore) }
+    } catch { return { served: {}, published: {} } }
+  }
+
+  /** All saved facts, as the topic has them. */
+  readMerged (): Facts {
+    const { served, published } = this.read()
+    return Object.assign({}, ...Object.values(published), served)
+  }
+
+  /** The file must survive a power cut, so it is flushed, which happens in the background. */
+  save (instances: Instances): void {
+    this.#wanted = JSON.stringify({ bootId: this.bootId, ...instances })
+    if (!this.#isWriting) void this.#write()
+  }
+
+  async #write (): Promise<void> {
+    this.#isWriting = true
+    try {
+      while (this.#written !== this.#wanted) {
+        const text = this.#wanted
+        await replaceFile(this.#file, text)
+        this.#written = text
+      }
+      this.#isWriting = false
+    } catch {
+      // The monitor reports a disk that is full or failing.
+      setTimeout(() => void this.#write(), RETRY_MS).unref()
+    }
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * Goal: names, balancers, problems and lists follow each instance of a registered service, also through a power cut.
+ * Method: two gunicorn servers on node `b`, with name servers and balancers there and on `a`.
+ *
+ * Roles: dns, host, nginx.
+ */
+import type { ChildProcess } from 'node:child_process'
+import { rmSync, writeFileSync } from 'node:fs'
+import t from 'tap'
+import { lite, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { request, resultsDuring, Site, siteUnavailable } from './site.ts'
+
+const skip = siteUnavailable()
+if (!skip) enterOwnNetwork({ hidesMounts: true })
+
+const PORTS = { one: 8001, two: 8002 } as const
+const BOTH = 'one.b:8001 two.b:8002'
+const servers = new Map<string, ChildProcess>()
+let site: Site
+
+const visit = async (balancer = 'a'): Promise<string> => await request(site.network.ip(balancer))
+const untilInDns = async (expected: string): Promise<unknown> =>
+  await until(`${expected} in DNS`, async () => await site.instances('a', 'shop') === expected)
+const untilProblem = async (problem: string): Promise<unknown> =>
+  await until(problem, async () => (await site.problems()).includes(problem))
+
+async function answersOfMany (): Promise<readonly string[]> {
+  return [...new Set(await Promise.all(Array.from({ length: 40 }, async () => await visit())))].sort()
+}
+
+t.before(async () => {
+  if (skip) return
+  site = new Site(t)
+  await site.fleet.voters(3)
+  for (const role of ['host', 'dns', 'nginx']) await site.type('a', `role enable ${role} --on a,b`)
+})
+
+t.test('two instances on one node are both in DNS, and both get requests', { skip }, async t => {
+  for (const [id, port] of Object.entries(PORTS)) {
+    servers.set(id, await site.startGunicorn('b', port))
+    t.equal(await site.register('b', 'shop', port, '--id', id), `registered shop/${id}, port ${port}\n`)
+  }
+  await untilInDns(BOTH)
+  t.notMatch(await site.type('a', 'route add shop.test --to service:shop'), /no node offers/)
+  t.strictSame(await answersOfMany(), ['200 8001', '200 8002'])
+  t.strictSame((await site.type('b', 'service list')).match(/shop\S*/g), ['shop/one', 'shop/two'])
+  t.match(await site.fleet.agent('b').client.call('metrics', {}), /service_passing\{.*service="shop",id="two".*\} 1/)
+})
+
+t.test('weights select an instance by its ID', { skip }, async t => {
+  await site.type('a', 'route change shop.test --weights two=1')
+  t.strictSame(await answersOfMany(), ['200 8002'])
+  await site.type('a', 'route change shop.test --weights', '')
+})
+
+t.test('a replaced instance and an unknown service cause warnings', { skip }, async t => {
+  await site.type('b', 'service register wiki --port 81')
+  t.match(await site.type('b', 'service register wiki --port 82'), /replaced the instance at port 81.*--id/)
+  t.match(await site.type('a', 'route add typo.test --to service:shpo --dry-run'), /no node offers .*"shpo".*shop/)
+})
+
+for (const [stopped, other] of [['one', 'two'], ['two', 'one']] as const) {
+  t.test(`no request fails after the check has noticed that instance ${stopped} has stopped`, { skip }, async t => {
+    servers.get(stopped)?.kill()
+    await untilInDns(`${other}.b:${PORTS[other]}`)
+    const answers = await resultsDuring(
+      [visit],
+      20,
+      async () => await untilProblem(`check-fails service/shop/${stopped}`)
+    )
+    t.strictSame(answers, [`200 ${PORTS[other]}`])
+    t.notOk((await site.problems()).includes('service-down service/shop'))
+    t.match(await site.type('a', 'why service/shop'), `service deregister shop --id ${stopped}`)
+    servers.set(stopped, await site.startGunicorn('b', PORTS[stopped]))
+    await untilInDns(BOTH)
+    await until('its return to the balancer', async () => (await answersOfMany()).length === 2)
+  })
+}
+
+t.test('a flapping check is reported, and hivemind-lite shows its state but not its output', { skip }, async t => {
+  for (let round = 0; round < 2; round++) {
+    writeFileSync(site.file('sick-8001'), '')
+    await untilInDns('two.b:8002')
+    const { stdout } = await lite(['services', '--json', '--data-dir', site.fleet.agent('a').dataDir])
+    t.strictSame(JSON.parse(stdout).items[0], {
+      service: 'shop', instance: 'one', node: 'b', address: site.network.ip('b'), port: 8001, protocol: 'tcp',
+      health: 'failing'
+    })
+    rmSync(site.file('sick-8001'))
+    await untilInDns(BOTH)
+  }
+  await untilProblem('check-flaps service/shop/one')
+})
+
+t.test('an account without rights sees the instances, also on a node that stores none', { skip }, async t => {
+  await site.fleet.join('d', 'a')
+  const env = { HIVEMIND_LITE_SOCKET: site.file('d.sock'), HIVEMIND_DATA_DIR: site.file('none') }
+  t.match(await lite(['services'], { env }), { code: 0, stdout: /^shop\/two +b +\S+:8002\/tcp +passing$/m })
+})
+
+t.test('the services of a dead node are listed, and are a problem until it is drained', { skip }, async t => {
+  site.disk.sync()
+  await site.cutPowerOfB()
+  await untilProblem('service-down service/wiki')
+  t.match((await site.fleet.run('a', ['service', 'list', '--on', 'all'])).stdout, /b +wiki .*its node is unreachable/)
+  const drain = async (draining: boolean): Promise<unknown> =>
+    await site.fleet.agent('a').client.call('member-drain', { params: { name: 'b' }, body: { draining } })
+  await drain(true)
+  t.notMatch((await site.problems()).join(), /service-down/)
+  await drain(false)
+})
+
+t.test('after a power cut, no name server or balancer uses an instance before its check passes', { skip }, async t => {
+  // The server takes requests, so that a balancer which used it would be found out.
+  writeFileSync(site.file('sick-8001'), '')
+  await site.startGunicorn('b', 8001)
+  const clients = ['a', 'b'].flatMap(node => [() => visit(node), () => site.instances(node, 'shop')])
+  const results = await resultsDuring(clients, 10, async () => {
+    await site.bootB()
+    await until('the roles of b', async () => await site.instances('b', 'none') === 'ENOTFOUND' &&
+      await site.instances('a', 'wiki') === 'b:82' && await visit('b') !== 'no answer')
+  })
+  t.strictSame(results.filter(result => result.includes('800')), [])
+  rmSync(site.file('sick-8001'))
+  await untilInDns('one.b:8001')
+  await until('an answer', async () => await visit('b') === '200 8001')
+})
+
+t.test('a file without "clients" opens nothing, and a typo in it is announced and reported', { skip }, async t => {
+  t.notMatch(await site.type('a', 'role update dns --config {} --dry-run'), /everybody/)
+  t.match(await site.type('a', 'role update dns --set clients=198.81.0.0/24'), /refuses queries from every node/)
+  const answers = await resultsDuring([() => site.instances('a', 'shop')], 200,
+    async () => await untilProblem('clients-refused role/dns'))
+  t.strictSame(answers, ['EREFUSED'])
+})
+
+t.test('the problem of a lost service ends when its node is removed', { skip }, async t => {
+  await site.type('a', 'role update host --on a,b,d')
+  await site.type('d', 'service register queue --port 5672')
+  await site.fleet.kill('d')
+  await untilProblem('service-down service/queue')
+  await site.type('a', 'node remove d --yes')
+  t.notOk((await site.problems()).includes('service-down service/queue'))
+})
