@@ -109,7 +109,7 @@ const SITUATIONS: readonly Situation[] = [
   {
     name: 'a full disk while a service moves', withdrawn: ['ssh-proxy'], cause: FULL_DISK,
     async begin (t) {
-      const free = site.disk.fill(0)
+      const free = site.fillDiskOfB()
       await site.register('c', 'shop', 8002, '--id', 'next')
       await until('the new instance', async () => await request(site.network.ip('b')) === '200 8002')
       await site.type('c', 'service deregister shop')
@@ -120,19 +120,20 @@ const SITUATIONS: readonly Situation[] = [
   },
   {
     name: 'a full disk while each role gets a change', withdrawn: ['nginx', 'ssh-proxy'], cause: FULL_DISK,
-    async begin () {
+    async begin (t) {
       const session = connect('eve')
       await session.echo('before')
-      const free = site.disk.fill(0)
-      writeFileSync(site.file('second.deb'), PACKAGE.replace('first', 'second'))
+      const free = site.fillDiskOfB()
+      writeFileSync(site.file('second.deb'), PACKAGE.padEnd(8_000_000))
       const changes = [
         'dns set www.hive.internal A 192.0.2.1', 'address add 198.18.0.101/24 --name second', 'user remove eve --yes',
         'route add new.test --to service:shop', `package add ${site.file('second.deb')}`
       ]
       // Some of them report that b lags, so their exit codes differ.
-      await Promise.all(changes.map(async line => await site.fleet.run('a', line.split(' '))))
-      await until('the second package and address', async () => /b +old/.test(await site.type('a', 'package list')) &&
-        await request('198.18.0.101') === '200 8002')
+      const typed = await Promise.all(changes.map(async line => await site.fleet.run('a', line.split(' '))))
+      t.strictSame(typed.filter(({ stdout }) => stdout === ''), [], 'each command has made its change')
+      await until('the old package on b', async () => /b +old/.test(await site.type('a', 'package list')))
+      await until('the second address', async () => await request('198.18.0.101') === '200 8002')
       await until('the end of the session', () => session.child.exitCode !== null)
       await until('the new record', async () => await site.resolverAt('b').resolve4('www.hive.internal'))
       return async () => {

@@ -6,11 +6,12 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { appendFileSync, rmSync, writeFileSync } from 'node:fs'
 import { get, type IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
+import { isOutOfSpace } from '@hivemind/system'
 import type { Test } from 'tap'
 import { Image, imagesUnavailable } from '../faults/disk-image.ts'
 import { Cleanup, unavailable } from '../support/cleanup.ts'
@@ -35,12 +36,13 @@ export class Site {
   readonly network: Network
   readonly fleet: Fleet
   readonly disk: Image
+  readonly #cleanup = new Cleanup()
   /** Runs a program with the boot ID that `b` has now. */
   #bootPrefix: readonly string[] = []
 
   /** Call `enterOwnNetwork` first. */
   constructor (t: Test) {
-    const cleanup = new Cleanup()
+    const cleanup = this.#cleanup
     t.teardown(() => cleanup.run())
     this.disk = new Image(cleanup, 'ext4', 400)
     this.network = new Network(cleanup, ['a', 'b', 'c', 'd', 'client'], 'client')
@@ -96,6 +98,23 @@ export class Site {
     const resolver = new Resolver({ timeout: 2_000, tries: 1 })
     resolver.setServers([`${this.network.ip(server)}:${DNS_PORT}`])
     return resolver
+  }
+
+  /** Like a runaway log, this also takes the blocks that deleted files give back. @returns how to free the space */
+  fillDiskOfB (): () => void {
+    const log = join(this.disk.path, 'runaway.log')
+    const free = this.disk.fill(0)
+    const timer = setInterval(() => {
+      try {
+        for (;;) appendFileSync(log, Buffer.alloc(1_024))
+      } catch (error) { if (!isOutOfSpace(error)) throw error }
+    }, 50).unref()
+    this.#cleanup.add(() => clearInterval(timer))
+    return () => {
+      clearInterval(timer)
+      rmSync(log, { force: true })
+      free()
+    }
   }
 
   async restartAgentOfB (): Promise<void> {
