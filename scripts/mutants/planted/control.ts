@@ -14,8 +14,8 @@ export const CONTROL: readonly Mutant[] = [
   {
     id: 'control-forgets-refusals', rows: ['RF27', 'RF25'], file: 'step.ts',
     bug: 'an error is not stored in the session, so the repeated command may succeed after its failure was reported',
-    text: '  rememberAnswer(control, session, sequence, {',
-    becomes: '  if ((first.error as unknown) === null) rememberAnswer(control, session, sequence, {'
+    text: '  rememberAnswer(control, session, sequence, ',
+    becomes: '  if ((first.error as unknown) === null) rememberAnswer(control, session, sequence, '
   },
   {
     id: 'control-forgets-the-newest', rows: ['RF25'], file: 'sessions.ts',

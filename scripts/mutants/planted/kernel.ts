@@ -26,7 +26,7 @@ const DURABILITY: readonly Mutant[] = [
   {
     id: 'kernel-keeps-the-spelling-of-keys', rows: ['C5'], file: 'proposals/proposals.ts',
     bug: 'two nodes of an earlier release claim one key in two spellings at the same time',
-    text: '...withUsualSpelling(kernel.control, complete)', becomes: '...complete'
+    text: '...withUsualSpelling(kernel.control, named)', becomes: '...named'
   },
   {
     id: 'kernel-returns-with-an-old-epoch', rows: ['M2'], file: 'membership/eviction.ts',

@@ -9,7 +9,7 @@ export const TASKS: readonly Mutant[] = [
   {
     id: 'control-any-fence-will-do', rows: ['T3', 'C1'], file: 'roles/roles.ts',
     bug: 'a holder can write with an old fencing token',
-    text: '  if (valid !== fence) {\n', becomes: '  if (valid === null) {\n'
+    text: 'role === undefined || valid !== fence', becomes: 'role === undefined || valid === null'
   },
   {
     id: 'control-grant-takes-nothing-away', rows: ['T3', 'C1'], file: 'roles/roles.ts',
