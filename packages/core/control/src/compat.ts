@@ -45,15 +45,19 @@ export function manifestsIn ({ type, body }: Content): ReadonlyArray<Partial<Rol
 const concernsConsumers = (entry: Content): boolean =>
   entry.type.startsWith('consumer-') || manifestsIn(entry).some(({ consumes }) => consumes !== undefined)
 
-/** With these capabilities, shipped roles write fields that their code of 0.1.5 refuses or leaves out of date. */
-const RULE_OWNER_CAPABILITIES = ['nginx.admin-rules/1', 'deployer.rule-owners/1']
+/**
+ * With these capabilities, shipped roles write fields that their earlier code refuses, misreads or leaves out of date.
+ */
+const NEW_CAPABILITIES = [
+  {
+    name: 'recording who has set the access rules of a route', since: '0.1.6',
+    capabilities: ['nginx.admin-rules/1', 'deployer.rule-owners/1']
+  },
+  { name: 'several instances of a service on one node', since: '0.1.7', capabilities: ['host.instance-ids/1'] }
+]
 
-const RULE_OWNERS: Addition = {
-  name: 'recording who has set the access rules of a route',
-  since: '0.1.6',
-  isIn: entry => manifestsIn(entry)
-    .some(({ performs }) => Array.isArray(performs) && performs.some(one => RULE_OWNER_CAPABILITIES.includes(one)))
-}
+const performsAny = (capabilities: readonly string[]) => (entry: Content): boolean =>
+  manifestsIn(entry).some(({ performs }) => Array.isArray(performs) && performs.some(one => capabilities.includes(one)))
 
 /** Whether an entry has a field for the failover of tasks, which members of 0.1.5 would ignore. */
 function concernsTaskFailover ({ type, body }: Content): boolean {
@@ -97,7 +101,7 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'shutting out absent nodes', since: '0.1.4', isIn: concernsShutOut },
   { name: 'a role that consumes events', since: '0.1.6', isIn: concernsConsumers },
   TASK_FAILOVER,
-  RULE_OWNERS,
+  ...NEW_CAPABILITIES.map(({ name, since, capabilities }) => ({ name, since, isIn: performsAny(capabilities) })),
   { name: 'a role with defineEvent, a store or a short definition', since: '0.1.7', isIn: concernsEventContracts }
 ]
 
@@ -116,7 +120,7 @@ export const supportsTaskFailover = (control: Members): boolean => everyoneRuns(
 
 /** The capabilities that a manifest must not have until every member is upgraded. */
 export const heldBackCapabilities = (control: Members): readonly string[] =>
-  everyoneRuns(control, RULE_OWNERS.since) ? [] : RULE_OWNER_CAPABILITIES
+  NEW_CAPABILITIES.flatMap(({ since, capabilities }) => everyoneRuns(control, since) ? [] : capabilities)
 
 export const heldBack = (control: Members, additions = ADDITIONS): readonly HeldBack[] => additions
   .map(({ name, since }) => ({ name, since, behind: namesBehind(control, since) }))

@@ -5,14 +5,6 @@ import type { Service } from './service.ts'
 /** A capability. Release 0.1.6 takes an instance with an ID for a guest, and cannot read a file that has one. */
 export const INSTANCE_IDS = 'host.instance-ids/1'
 
-/** The agents read this from the catalogue, and hold the capability back while a member runs such a release. */
-export const compat = {
-  manifests: [{
-    releases: ['0.1.0', '0.1.1', '0.1.2', '0.1.3', '0.1.4', '0.1.5', '0.1.6'], resources: [],
-    performs: ['host.services/1']
-  }]
-}
-
 export interface View { readonly supportsIds: boolean }
 
 /**

@@ -37,5 +37,4 @@ export const role = defineRole({
   asks: asksOf(holder)
 })
 
-export { compat } from './compat.ts'
 export { problemTypes } from './problem-types.ts'

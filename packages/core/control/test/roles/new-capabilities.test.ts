@@ -1,9 +1,12 @@
-/** A shipped role with a capability of 0.1.6 writes what its code of 0.1.5 would misread. */
+/** A shipped role with a new capability writes what its earlier code would misread. */
 import t from 'tap'
 import { checkUnderstood, isTooOld } from '../../src/index.ts'
 import { apply, enabling, founded } from '../fixtures/entries.ts'
 
-for (const capability of ['nginx.admin-rules/1', 'deployer.rule-owners/1']) {
+for (const [capability, before, since] of [
+  ['nginx.admin-rules/1', '0.1.5', '0.1.6'], ['deployer.rule-owners/1', '0.1.5', '0.1.6'],
+  ['host.instance-ids/1', '0.1.6', '0.1.7']
+] as const) {
   const role = enabling('web', { performs: ['web.pages/1', capability] })
 
   t.test(`a manifest with ${capability} waits for members of earlier releases`, async t => {
@@ -11,12 +14,12 @@ for (const capability of ['nginx.admin-rules/1', 'deployer.rule-owners/1']) {
       t.equal(checkUnderstood(founded(), { type, body: role })?.code, 'HIVE_UPGRADE_PENDING', type)
   })
 
-  t.test(`a node of 0.1.5 can join until a role has ${capability}`, async t => {
+  t.test(`a node of ${before} can join until a role has ${capability}`, async t => {
     const control = founded()
     t.equal(apply(control, 'role-enabled', enabling('other', { performs: ['web.pages/1'] })).error, null)
-    t.notOk(isTooOld(control, '0.1.5'))
+    t.notOk(isTooOld(control, before))
     t.equal(apply(control, 'role-enabled', role).error, null)
-    t.ok(isTooOld(control, '0.1.5'))
-    t.notOk(isTooOld(control, '0.1.6'))
+    t.ok(isTooOld(control, before))
+    t.notOk(isTooOld(control, since))
   })
 }

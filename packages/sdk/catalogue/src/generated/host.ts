@@ -19,6 +19,5 @@ export const host: ShippedRole = {
     {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
-  commands: [],
-  compat: {"manifests":[{"releases":["0.1.0","0.1.1","0.1.2","0.1.3","0.1.4","0.1.5","0.1.6"],"resources":[],"performs":["host.services/1"]}]}
+  commands: []
 }
