@@ -29,6 +29,7 @@ const SYNCED: readonly string[] = [
 const MADE_ANEW: readonly string[] = [
   ...agent('roles/code/archive-store roles/requests/role-requests'),
   ...roles('backup/src/store nginx/src/nginx/config-test nginx/src/nginx/launcher nginx/src/program/handover'),
+  ...roles('ssh-proxy/src/ssh-proxy/sshd/revocation'),
   ...hypervisor(`archives/archive-file archives/containers drivers/qemu/capabilities drivers/qemu/driver
     drivers/qemu/migration/connection images/demo-guest networks/links os/cgroups os/systemd-cgroups volumes/freeze
     volumes/mounts`),

@@ -6,7 +6,7 @@
  */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { commandLineOf } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import { Client, serveEcho } from '../ssh/ssh-clients.ts'
@@ -34,6 +34,11 @@ async function logIn (): Promise<string> {
   client.child.stdin?.end('ping\n')
   await client.ended
   return client.output || 'no answer'
+}
+
+function usersWithKeysOnB (): string {
+  const [file = ''] = globSync(`${site.fleet.agent('b').dataDir}/roles/ssh-proxy/**/authorized_keys`)
+  return readFileSync(file, 'utf8').split('\n').flatMap(line => line.split(' ')[3] ?? []).join()
 }
 
 const hasLeftDns = (service: string) => async (): Promise<boolean> =>
@@ -135,6 +140,7 @@ const SITUATIONS: readonly Situation[] = [
       await until('the old package on b', async () => /b +old/.test(await site.type('a', 'package list')))
       await until('the second address', async () => await request('198.18.0.101') === '200 8002')
       await until('the end of the session', () => session.child.exitCode !== null)
+      await until('the revocation of her key', () => usersWithKeysOnB() === 'ada')
       await until('the new record', async () => await site.resolverAt('b').resolve4('www.hive.internal'))
       return async () => {
         free()

@@ -192,7 +192,7 @@ await t.test('without a login of its owner, a session survives a minute without 
 await t.test('the same holds for the sessions that the listener of an earlier release has started', async t => {
   await logIn('hal', 'laptop')
   const earlier = state()
-  writeFileSync(roleFile('connections.json'), JSON.stringify({ ...earlier, version: 4 }))
+  writeFileSync(roleFile('connections.json'), JSON.stringify({ ...earlier, version: 5 }))
   await hivemind('user', 'remove', 'bob')
   await until(
     'a new listener',

@@ -79,7 +79,8 @@ class Listener {
     this.#server = this.#served = null
   }
 
-  #save (): void {
+  /** @returns false if the disk has no room for the state */
+  #save (): boolean {
     const state: ListenerState = {
       pid: process.pid, boot: THIS_BOOT, version: LISTENER_VERSION, applied: this.#applied, problem: this.#problem,
       connections: this.gate.connections
@@ -87,6 +88,7 @@ class Listener {
     clearTimeout(this.#nextSave)
     const isSaved = replaceIfSpace(FILES.state, JSON.stringify(state))
     if (!isSaved) this.#nextSave = setTimeout(() => this.#save(), SAVE_AGAIN_MS)
+    return isSaved
   }
 }
 

@@ -13,12 +13,12 @@ import { Withdrawals } from '../shared/withdrawals.ts'
 import { addressOf, allTargets, type Config, groupsWithTargets } from './config.ts'
 import { type Endpoint, isHidden, onlyAddressOf } from './discovery/endpoints.ts'
 import { partlyClosed } from './gate/targets.ts'
-import { isLoggedIn } from './limits.ts'
 import { proxyMetrics } from './metrics.ts'
 import { proxyProblems } from './problems.ts'
 import { digestOf, endSession, FILES, LISTENER_VERSION, type ListenerSettings, readState } from './sessions.ts'
 import { authorizedKeys, linesOfPresentKeys, refusedKeys, splitLines, withoutPatterns } from './sshd/files.ts'
 import { hasSpaceForLogins, ProxyProbe } from './sshd/probe.ts'
+import { revokeInPlace } from './sshd/revocation.ts'
 import { prepareAccounts, removeAccounts, SshdSetup } from './sshd/setup.ts'
 import { PROGRAM, Statistics } from './statistics.ts'
 import { removePamService } from './system-accounts/pam.ts'
@@ -98,6 +98,7 @@ export class SshProxy {
       if (context.signal.aborted) throw error
       this.#hasUnwrittenChange = isOutOfSpace(error)
       this.#facts = { ...this.#facts, problem: (error as Error).message.slice(0, 300) }
+      if (this.#hasUnwrittenChange) await revokeInPlace(this.#keyLinesFor(access).join(''), context.process(PROGRAM))
       throw error
     } finally {
       this.#checkSpace()
@@ -190,12 +191,7 @@ export class SshProxy {
     if (present === null || settings === null) return
     const left = linesOfPresentKeys(lines, present === this.#written.text ? this.#written.lines : splitLines(present))
     if (this.#textOf(left) === present || (await context.process(PROGRAM).status()).pid === null) return
-    try {
-      await this.#applyFiles(left, settings, context)
-    } catch (error) {
-      if (isOutOfSpace(error)) endSessionsWithout(this.#textOf(left))
-      throw error
-    }
+    await this.#applyFiles(left, settings, context)
   }
 
   async #apply (access: readonly Access[], context: ProxyContext): Promise<void> {
@@ -227,14 +223,17 @@ export class SshProxy {
   async #applyFiles (lines: readonly string[], settings: string, context: ProxyContext): Promise<void> {
     const text = this.#textOf(lines)
     this.#written = { text, lines }
-    for (const [path, content] of [[FILES.authorizedKeys, text], [FILES.settings, settings]] as const)
-      if (readIfAny(path) !== content) replaceFileSync(path, content, { durable: false })
+    const changed = ([[FILES.authorizedKeys, text], [FILES.settings, settings]] as const)
+      .filter(([path, content]) => readIfAny(path) !== content)
+    for (const [path, content] of changed) replaceFileSync(path, content, { durable: false })
     const program = context.process(PROGRAM)
     const { pid } = await program.status()
     const started = await program.start()
     const digest = digestOf(text, settings)
     const state = readState()
-    if (started.pid === pid && (state?.applied !== digest || state.problem !== '')) await program.signal('SIGHUP')
+    // On a full disk the state may be stale, so its digest alone does not prove that the listener has these files.
+    const isApplied = changed.length === 0 && state?.applied === digest && state.problem === ''
+    if (started.pid === pid && !isApplied) await program.signal('SIGHUP')
     const endMs = performance.now() + APPLY_MS
     while (readState()?.applied !== digest) {
       if (performance.now() > endMs)
@@ -242,13 +241,6 @@ export class SshProxy {
       await delay(POLL_MS, undefined, { signal: context.signal })
     }
   }
-}
-
-/** On a full disk the listener cannot get the new keys, so the role ends every session whose line has changed. */
-function endSessionsWithout (authorizedKeys: string): void {
-  const lines = new Set(authorizedKeys.split('\n'))
-  for (const connection of readState()?.connections ?? [])
-    if (isLoggedIn(connection) && !lines.has(connection.line)) endSession(connection)
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Which reports of a login the listener believes, and how long its log of forwards is kept. */
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +9,7 @@ import { until } from '../../../../../test/support/until.ts'
 import { probeGuard } from '../../src/ssh-proxy/gate/guard.ts'
 import { expireForwards, logForward } from '../../src/ssh-proxy/gate/logs.ts'
 import { FILES } from '../../src/ssh-proxy/sessions.ts'
+import { revokeInPlace } from '../../src/ssh-proxy/sshd/revocation.ts'
 import { applyKeys, makeGate, visit, writeKeys } from './gate.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'hivemind-gate-'))
@@ -33,6 +34,34 @@ t.test('a login is refused if sshd may have read other targets', async t => {
   const second = await visit(t, gate)
   writeKeys('*:1')
   t.match(await second.claim('ada'), /refused .*changed during the login/, 'also before the listener is told')
+})
+
+t.test('a login is refused if the state of the listener cannot be saved', async t => {
+  const { claim } = await visit(t, makeGate(() => false))
+  t.match(await claim('ada'), /refused .*no room to record the session/)
+})
+
+t.test('a key that is revoked without a new file loses its session and its next login, and others stay', async t => {
+  const gate = makeGate()
+  for (const name of ['ada', 'bob'] as const) t.match(await (await visit(t, gate)).claim(name), /accepted/)
+  const keys = (): string => readFileSync(FILES.authorizedKeys, 'utf8')
+  const { ino, size } = statSync(FILES.authorizedKeys)
+  await revokeInPlace(keys().replace(/.* ada \n/, ''), {
+    status: async () => ({ pid: process.pid }),
+    signal: async () => gate.apply(keys(), { port: 0, connectionsMax: 10, canGuard: false })
+  } as never)
+  t.has(statSync(FILES.authorizedKeys), { ino, size })
+  t.match(await (await visit(t, gate)).claim('ada'), /refused .*no access/)
+  await until(() => gate.connections.map(({ user }) => user).join() === 'bob')
+})
+
+t.test('the listener is stopped if the keys cannot be erased', async t => {
+  rmSync(FILES.authorizedKeys, { force: true })
+  mkdirSync(FILES.authorizedKeys)
+  t.teardown(() => rmSync(FILES.authorizedKeys, { recursive: true }))
+  const stop = t.captureFn(async () => {})
+  await revokeInPlace('', { status: async () => ({ pid: null }), stop } as never)
+  t.equal(stop.calls.length, 1)
 })
 
 /** An sshd without PAM, which connects to the port that its client names, and leaves a file if it can. */

@@ -26,10 +26,10 @@ export function writeKeys (target: string): string {
 export const applyKeys = (gate: Gate, target: string, settings: Partial<ListenerSettings> = {}): void =>
   gate.apply(writeKeys(target), { port: 0, connectionsMax: 10, canGuard: false, ...settings })
 
-export function makeGate (): Gate {
+export function makeGate (save = (): boolean => true): Gate {
   writeFileSync(FILES.sshd, '#!/bin/sh\nexec cat >&2\n', { mode: 0o755 })
   makeSessionDirectory()
-  const gate = new Gate(() => {})
+  const gate = new Gate(save)
   applyKeys(gate, 'db:1')
   return gate
 }

@@ -89,9 +89,10 @@ export class Gate implements RequestHandlers {
   readonly #sockets = new Map<number, Socket>()
   /** The running searches for dead sessions, by user. Logins that arrive meanwhile share one. */
   readonly #searches = new Map<string, Promise<readonly Session[]>>()
-  readonly #changed: () => void
+  readonly #changed: () => boolean
 
-  constructor (changed: () => void) { this.#changed = changed }
+  /** @param changed - saves the connections, and returns whether it could */
+  constructor (changed: () => boolean) { this.#changed = changed }
 
   get connections (): readonly Connection[] { return [...this.#sessions.values()] }
 
@@ -322,9 +323,10 @@ export class Gate implements RequestHandlers {
     } catch (error) {
       return this.#dismiss(pending, aboutUser(line, `the traffic cannot be counted: ${(error as Error).message}`))
     }
-    logLogin('accepted', session.from, session.user)
     this.#sessions.set(session.pid, session)
-    this.#changed()
+    // Neither the role nor the next listener could end a session that is not in the saved state.
+    if (!this.#changed()) return this.#dismiss(session, aboutUser(line, 'the disk has no room to record the session'))
+    logLogin('accepted', session.from, session.user)
   }
 
   /** End a session unless its key still permits all that it did at the login. */

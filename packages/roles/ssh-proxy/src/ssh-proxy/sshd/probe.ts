@@ -2,7 +2,7 @@
  * The evidence that a proxy can take logins: its listener answers, and sshd accepts its files. A connection to the port
  * would show both, but it would count against the limits, and be logged as a failed login.
  */
-import { rmSync, statfsSync } from 'node:fs'
+import { rmSync, statfsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { firstAnswer, replaceIfSpace, run } from '@hivemind/system'
 import { SSHD } from '../config-check.ts'
@@ -18,11 +18,12 @@ const QUESTION = 'connect 0\n'
 const AMPLE_BYTES = 1024 * 1024
 const TEST_FILE = 'space-test'
 
-/** Each login needs a new file, in which its traffic is counted. */
+/** Each login needs a new file, in which its traffic is counted, and a new copy of the listener's state. */
 export function hasSpaceForLogins (): boolean {
   const { bavail, bsize, ffree } = statfsSync('.')
-  if (bavail * bsize >= AMPLE_BYTES && ffree > 0) return true
-  const isWritten = replaceIfSpace(TEST_FILE, Buffer.alloc(bsize))
+  const stateBytes = statSync(FILES.state, { throwIfNoEntry: false })?.size ?? 0
+  if (bavail * bsize >= AMPLE_BYTES + stateBytes && ffree > 0) return true
+  const isWritten = replaceIfSpace(TEST_FILE, Buffer.alloc(2 * bsize + stateBytes))
   rmSync(TEST_FILE, { force: true })
   return isWritten
 }
