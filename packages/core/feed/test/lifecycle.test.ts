@@ -163,3 +163,21 @@ t.test('without changes a node sends one message in a round, and no versions', a
   silent.run(5 * FEED_LIMITS.roundTicksMax)
   t.equal(silent.sent.versions, 0)
 })
+
+for (const [title, boot, expected] of [
+  ['a node that raises its boot count keeps its facts, and replicas get the new count', 7, 7],
+  ['a node ignores a boot count below its own', 2, 3]
+] as const) {
+  t.test(title, async t => {
+    const simulation = grown()
+    simulation.restart(simulation.at('d'), 3)
+    simulation.publish('d', publication('os', 'kept'))
+    simulation.run(20)
+    simulation.give(simulation.at('d'), { type: 'renumbered', boot })
+    simulation.run(20)
+    for (const name of ['a', 'b', 'c', 'd']) {
+      t.equal(simulation.at(name).feed.stored.get(nodeId('d'))?.version.boot, expected, name)
+      t.equal(valueAt(simulation, name, 'd'), 'kept', name)
+    }
+  })
+}
