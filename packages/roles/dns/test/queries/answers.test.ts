@@ -257,3 +257,17 @@ t.test('guests that run have names, and a node can have several instances of a s
   zones.follow({ hosts: hosts(2), records: [] })
   t.same([values('pool.guest.hive.test A'), values('web-1.guest.hive.test A')], [['10.20.0.2'], []])
 })
+
+t.test("a registration with a guest's ID on another node takes none of that guest's own names", async t => {
+  const hosts = [
+    host('a', {
+      guests: [{ id: 'V1', names: ['v1'], addresses: ['10.20.0.1'], isConfirmed: true }],
+      services: [service('shop', { instance: 'v1', address: '10.20.0.1' })]
+    }),
+    host('b', { services: [service('shop', { instance: 'v1', address: '10.0.0.66', registered: true })] })
+  ]
+  const server = responder({}, new Zones({ hosts, records: [] }))
+  const addresses = (name: string) => ask(server, `${name}.hive.test A`).answers.map(one => one.split(' ').at(-1))
+  for (const name of ['v1.guest', 'v1.a.shop.service']) t.strictSame(addresses(name), ['10.20.0.1'])
+  t.strictSame(addresses('v1.b.shop.service'), ['10.0.0.66'])
+})

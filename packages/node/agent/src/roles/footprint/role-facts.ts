@@ -11,7 +11,7 @@ import { roleErrorOf, SERVICES, type ServedInstance, serveRequest } from '@hivem
 import { replaceFileSync } from '@hivemind/system'
 import type { Logger } from '../../os/logging.ts'
 import type { RoleCaller } from '../requests/role-requests.ts'
-import { type Facts, NOT_CHECKED, type SavedInstances } from './saved-instances.ts'
+import { type Facts, mergeFacts, NOT_CHECKED, type SavedInstances } from './saved-instances.ts'
 
 /** Nobody checks the saved instances of a role that does not start, so they are withdrawn after this time. */
 const INHERITED_MS = 60_000
@@ -167,20 +167,13 @@ export class RoleFacts {
       .map(([service, served]) => factOf([service, this.#withHealth(served)]))
   }
 
-  /** Of two roles with the same fact, the first one keeps it. */
   #publishTopic (topic: string): void {
-    const served = topic === SERVICES ? this.#servedFacts() : []
-    const published = this.#facts.get(topic) ?? new Map<string, Facts>()
-    const merged = new Map<string, unknown>(served)
-    for (const [role, facts] of published) {
-      for (const [key, value] of Object.entries(facts)) {
-        if (!merged.has(key)) merged.set(key, value)
-        else this.#options.log.warn({ role, topic, key }, 'the fact is left out, since another role publishes it')
-      }
-    }
-    this.#options.publish(topic, Object.fromEntries(merged))
-    if (topic === SERVICES)
-      this.#options.saved.save({ served: Object.fromEntries(served), published: Object.fromEntries(published) })
+    const { publish, saved, log } = this.#options
+    const served = Object.fromEntries(topic === SERVICES ? this.#servedFacts() : [])
+    const published = Object.fromEntries(this.#facts.get(topic) ?? [])
+    publish(topic, mergeFacts({ served, published }, (role, key) =>
+      log.warn({ role, topic, key }, 'the fact is left out, since another role publishes it')))
+    if (topic === SERVICES) saved.save({ served, published })
   }
 }
 

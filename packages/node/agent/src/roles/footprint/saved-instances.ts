@@ -26,6 +26,24 @@ const mapValues = <From, To>(record: Readonly<Record<string, From>>, map: (value
 const asFailing = (facts: Facts): Facts =>
   mapValues(facts, fact => ({ ...Object(fact), health: 'failing', reason: NOT_CHECKED, since: Date.now() }))
 
+const isRegisteredWithId = (key: string, fact: unknown): boolean =>
+  /^service\/[^/]*\//.test(key) && Object(fact).registered === true
+
+/**
+ * Merge the facts of all roles. If two have the same key, the first one keeps it, except that a registration with an ID
+ * always loses: an operator chooses that ID, and could otherwise displace a replica.
+ */
+export function mergeFacts ({ served, published }: Instances, onLeftOut?: (role: string, key: string) => void): Facts {
+  const merged = new Map(Object.entries(served))
+  const all = Object.entries(published).flatMap(([role, facts]) =>
+    Object.entries(facts).map(([key, fact]) => ({ role, key, fact, yields: isRegisteredWithId(key, fact) })))
+  for (const { role, key, fact } of all.sort((one, other) => Number(one.yields) - Number(other.yields))) {
+    if (merged.has(key)) onLeftOut?.(role, key)
+    else merged.set(key, fact)
+  }
+  return Object.fromEntries(merged)
+}
+
 export class SavedInstances {
   readonly bootId: string
   readonly #file: string
@@ -48,10 +66,7 @@ export class SavedInstances {
   }
 
   /** All saved facts, as the topic has them. */
-  readMerged (): Facts {
-    const { served, published } = this.read()
-    return Object.assign({}, ...Object.values(published), served)
-  }
+  readMerged (): Facts { return mergeFacts(this.read()) }
 
   /** The file must survive a power cut, so it is flushed, which happens in the background. */
   save (instances: Instances): void {

@@ -68,3 +68,15 @@ t.test('after a boot, each instance fails until its role offers it again, even i
   t.equal(health(), 'web passing, wiki passing')
   await flushed()
 })
+
+for (const order of [['host', 'hypervisor'], ['hypervisor', 'host']] as const) {
+  t.test(`a registration with the ID of a replica loses if ${order[0]} publishes first`, async t => {
+    const directory = t.testdir({ roles: {} })
+    const { facts, health } = startAgent(directory, 'first')
+    const of = { host: { health: 'failing', registered: true }, hypervisor: { health: 'passing' } }
+    for (const role of order) facts.publish(role, SERVICES, { 'service/shop/r1': of[role] })
+    t.equal(health(), 'shop passing')
+    await until(() => Object.keys(new SavedInstances(directory, 'first').read().published).length === 2)
+    t.equal(startAgent(directory, 'first').health(), 'shop passing', 'also after a restart')
+  })
+}
