@@ -96,6 +96,7 @@ t.test('a flapping check is reported, and hivemind-lite shows its state but not 
 t.test('an account without rights sees the instances, also on a node that stores none', { skip }, async t => {
   await site.fleet.join('d', 'a')
   const env = { HIVEMIND_LITE_SOCKET: site.file('d.sock'), HIVEMIND_DATA_DIR: site.file('none') }
+  await until('a complete list', async () => (await lite(['services'], { env })).code === 0)
   t.match(await lite(['services'], { env }), { code: 0, stdout: /^shop\/two +b +\S+:8002\/tcp +passing$/m })
 })
 

@@ -201,7 +201,8 @@ export const problemFactory = <Types extends ProblemTypes>(types: Types): Proble
 export const MORE_PROBLEMS = defineProblem({
   about: ['cluster', 'node', 'role'], reporter: 'own-node', hidesOthers: true,
   severity: { rule: 'that of the worst one left out', of: ({ severity }) => severity },
-  meaning: 'The list is cut, at 100 problems of a role on one node, at most 200 of a node, and 1,000 of the cluster.',
+  meaning: 'The list is cut, at 100 problems of a role on one node, at most 200 of a node, ' +
+    '100 of the type `service-down`, and 1,000 of the cluster.',
   advice: 'Repair the listed ones.',
   cause: ({ owner, count }: { owner: string, count: number, severity: Severity }) =>
     `${owner} has ${count} more problems than are listed`,

@@ -21,7 +21,7 @@ import { FactCollector } from './facts/fact-collector.ts'
 import { NodeUsage } from './facts/node-usage.ts'
 import { OutcomeStore } from './history/outcome-store.ts'
 import { type HttpServer, startHttp } from './http/server.ts'
-import { LiteSocket, liteSocketOf } from './lite/lite-socket.ts'
+import { LiteSockets, liteSocketOf } from './lite/lite-socket.ts'
 import { createLocalNode } from './local-node.ts'
 import { LastWords } from './membership/last-words.ts'
 import { Monitor } from './monitoring/monitor.ts'
@@ -77,7 +77,7 @@ export class Agent {
   readonly #commitSaver: CommitSaver
   readonly #usage: NodeUsage
   readonly #node: LocalNode
-  readonly #lite: LiteSocket
+  readonly #lite: LiteSockets
   #http: HttpServer | null = null
   /** Aborted when the agent stops before its addresses can be used. */
   readonly #stopping = new AbortController()
@@ -149,7 +149,7 @@ export class Agent {
       roles: this.#roles, processes: this.#processes, cron: this.#cron, secrets: this.#secrets,
       calls, nat, usage: this.#usage, leaderContact: this.#leaderContact, stop: reason => void this.stop(reason)
     })
-    this.#lite = new LiteSocket(this.#node, log)
+    this.#lite = new LiteSockets(this.#node, log)
   }
 
   /**

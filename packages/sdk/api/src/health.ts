@@ -44,6 +44,9 @@ export const liteInstance = (
   { service, instance, node, address, port, protocol, health }: LiteInstance
 ): LiteInstance => ({ service, ...instance !== undefined && { instance }, node, address, port, protocol, health })
 
+/** The list is `complete` if it is the whole list of a voter that has caught up with the other nodes. */
+export interface LiteServices { readonly items: readonly LiteInstance[], readonly complete: boolean }
+
 /** What an agent shows to every account on its machine, for `hivemind-lite`: a fixed part of its status and members. */
 export interface LiteSummary {
   readonly status: Pick<Status, 'name' | 'epoch' | 'appliedIndex'> & {
@@ -57,8 +60,6 @@ export interface LiteSummary {
   readonly nodes: ReadonlyArray<
     Pick<Member, 'name' | 'condition' | 'stopped' | 'shutOut' | 'sinceMs' | 'raft' | 'addresses' | 'roles'>
   >
-  /** They are `complete` if a voter has listed them. Agents before release 0.1.7 send none. */
-  readonly services?: { readonly items: readonly LiteInstance[], readonly complete: boolean }
   readonly meta: Meta
 }
 

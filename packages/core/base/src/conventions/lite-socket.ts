@@ -7,3 +7,6 @@ export const SYSTEM_LITE_SOCKET = '/run/hivemind/lite.sock'
 
 /** Names another socket, for the agent and for `hivemind-lite`. An agent with another data directory needs it. */
 export const LITE_SOCKET_VARIABLE = 'HIVEMIND_LITE_SOCKET'
+
+/** The socket beside it that lists the instances of services. */
+export const servicesSocketOf = (liteSocket: string): string => `${liteSocket}.services`

@@ -1,11 +1,11 @@
 /**
- * The socket on which every account of this machine can see how the cluster is. The agent writes one line of JSON to
+ * The sockets on which every account of this machine can see how the cluster is. The agent writes one line of JSON to
  * each connection and closes it. It reads nothing, so no request can reach the API or a parser.
  */
 import { chmodSync, mkdirSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
 import { dirname } from 'node:path'
-import { LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET } from '@hivemind/base'
+import { LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET, servicesSocketOf } from '@hivemind/base'
 import { settingOf } from '@hivemind/control'
 import { AnonymousConnections } from '@hivemind/system'
 import { isDeleted, listenUnix } from '../http/listeners/sockets.ts'
@@ -21,23 +21,47 @@ const FRESH_MS = 1_000
 export const liteSocketOf = (dataDirectory: string): string | null =>
   process.env[LITE_SOCKET_VARIABLE] || (dataDirectory === SYSTEM_DATA_DIRECTORY ? SYSTEM_LITE_SOCKET : null)
 
-export class LiteSocket {
+/** The list of instances can be long, so it has its own socket, and other commands neither fetch nor wait for it. */
+export class LiteSockets {
+  readonly #summary: LiteSocket
+  readonly #services: LiteSocket
+
+  constructor (node: LocalNode, log: Pick<Logger, 'warn'>) {
+    this.#summary = new LiteSocket(node, log, async () => await (await import('./lite-summary.ts')).liteSummary(node))
+    this.#services = new LiteSocket(node, log, async () => await (await import('./lite-summary.ts')).liteServices(node))
+  }
+
+  /** Never rejects: the agent also works without these sockets. */
+  async start (path: string | null): Promise<void> {
+    if (path !== null) await Promise.all([this.#summary.start(path), this.#services.start(servicesSocketOf(path))])
+  }
+
+  /** Listen again on a socket that was deleted. */
+  async restore (): Promise<void> { await Promise.all([this.#summary.restore(), this.#services.restore()]) }
+
+  stop (): void {
+    this.#summary.stop()
+    this.#services.stop()
+  }
+}
+
+class LiteSocket {
   readonly #node: LocalNode
   readonly #log: Pick<Logger, 'warn'>
+  readonly #read: () => Promise<object>
   readonly #server = createServer({ pauseOnConnect: true }, socket => this.#answer(socket))
   readonly #connections = new AnonymousConnections(LIMITS)
   /** Null unless this agent has opened the socket, and still wants it. */
   #path: string | null = null
   #last: { readonly atMs: number, readonly json: Promise<string> } | null = null
 
-  constructor (node: LocalNode, log: Pick<Logger, 'warn'>) {
+  constructor (node: LocalNode, log: Pick<Logger, 'warn'>, read: () => Promise<object>) {
     this.#node = node
     this.#log = log
+    this.#read = read
   }
 
-  /** Never rejects: the agent also works without this socket. */
-  async start (path: string | null): Promise<void> {
-    if (path === null) return
+  async start (path: string): Promise<void> {
     const warn = (error: unknown): void =>
       this.#log.warn({ path, error: String(error) }, 'other accounts cannot use hivemind-lite')
     try {
@@ -49,7 +73,6 @@ export class LiteSocket {
     } catch (error) { warn(error) }
   }
 
-  /** Listen again if the socket was deleted. */
   async restore (): Promise<void> {
     if (this.#path === null || !isDeleted(this.#path)) return
     this.#server.close()
@@ -71,10 +94,8 @@ export class LiteSocket {
   async #json (): Promise<string> {
     if (settingOf(this.#node.control(), 'lite.access') !== 'everyone') return 'null'
     const atMs = performance.now()
-    if (this.#last === null || atMs - this.#last.atMs >= FRESH_MS) {
-      const summary = import('./lite-summary.ts').then(({ liteSummary }) => liteSummary(this.#node))
-      this.#last = { atMs, json: summary.then(made => JSON.stringify(made)) }
-    }
+    if (this.#last === null || atMs - this.#last.atMs >= FRESH_MS)
+      this.#last = { atMs, json: this.#read().then(made => JSON.stringify(made)) }
     return await this.#last.json
   }
 }

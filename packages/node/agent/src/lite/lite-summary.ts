@@ -2,7 +2,7 @@
  * What every account of a machine may know. Each field is named here, so that a new field of the status stays private.
  * The objects and texts of problems are left out, because they can name users, paths and the output of programs.
  */
-import { type LiteSummary, type Reason, verdictOf } from '@hivemind/api/health'
+import { type LiteServices, type LiteSummary, type Reason, verdictOf } from '@hivemind/api/health'
 import { rolesHeldBy } from '../membership/member-roles.ts'
 import type { LocalNode } from '../status/local-node.ts'
 import { metaOf, problemSummary, statusOf } from '../status/status.ts'
@@ -16,8 +16,7 @@ const PUBLIC_RULES: ReadonlySet<Reason['rule']> =
   new Set(['fenced', 'joining', 'repairing', 'unreachable', 'few-voters', 'incomplete', 'stale'])
 
 export async function liteSummary (node: LocalNode): Promise<LiteSummary> {
-  const [problems, services] =
-    await Promise.all([problemSummary({ node, deadlineMs: DEADLINE_MS }), node.monitor.records.instances(DEADLINE_MS)])
+  const problems = await problemSummary({ node, deadlineMs: DEADLINE_MS })
   const status = statusOf({ node })
   const { name, cluster, epoch, leader, appliedIndex, quorum, members, agent: { tickMs } } = status
   const { index, consistency, stale, ageMs, degraded, shutOut } = metaOf({ node, tickMs })
@@ -38,7 +37,9 @@ export async function liteSummary (node: LocalNode): Promise<LiteSummary> {
       name, condition, stopped, sinceMs: conditionTicks * tickMs, raft, addresses: [...addresses],
       roles: rolesHeldBy(node.control(), id), ...shutOut && { shutOut }
     })),
-    services,
     meta: { epoch, index, consistency, stale, ageMs, degraded, leader: leader?.name ?? null, ...shutOut && { shutOut } }
   }
 }
+
+export const liteServices = async (node: LocalNode): Promise<LiteServices> =>
+  await node.monitor.records.instances(DEADLINE_MS)

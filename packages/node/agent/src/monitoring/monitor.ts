@@ -114,7 +114,7 @@ export class Monitor {
 
   constructor (options: MonitorOptions) {
     this.#options = options
-    this.records = new VoterRecords(options)
+    this.records = new VoterRecords(options, () => this.#isInformed && !isDegraded(options.kernel))
     this.#dropped = new DroppedEntries(options, options.wal)
     this.#evidence = new OwnEvidence({
       ...options, listed: () => [...this.#own, ...this.#checkCluster()],

@@ -5,7 +5,7 @@
  * The calls between agents in this file only read, so every member may send them.
  */
 import { join } from 'node:path'
-import { type LiteInstance, liteInstance } from '@hivemind/api/health'
+import { type LiteInstance, type LiteServices, liteInstance } from '@hivemind/api/health'
 import type { NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
 import { isReplica } from '@hivemind/feed'
@@ -21,21 +21,26 @@ import type { Registration } from './targets.ts'
 const ANSWER_MS = 3_000
 /** Items in one frame, and in the whole answer of a voter. */
 const ITEMS_MAX = { frame: 50, answer: 50_000 } as const
+/** The last frame of a list of instances, unless the voter may lack some. */
+const COMPLETE = 'complete'
 
 export class VoterRecords {
   readonly #agent: AgentContext
   readonly #file: string
+  readonly #isInformed: () => boolean
   #history: readonly Episode[]
   #saved = '[]'
   #isSaving = false
 
-  constructor (agent: AgentContext) {
+  /** @param isInformed - whether this node has had the time and the peers to collect the facts of all nodes */
+  constructor (agent: AgentContext, isInformed: () => boolean) {
+    this.#isInformed = isInformed
     this.#agent = agent
     this.#file = join(agent.dataDirectory, 'problem-history.json')
     this.#history = this.#load()
     agent.calls.handle('problem-history', since => framesOf(this.#since(Number(since))))
     agent.calls.handle('registrations', () => framesOf(this.#storedRegistrations()))
-    agent.calls.handle('service-instances', () => framesOf(this.#storedInstances()))
+    agent.calls.handle('service-instances', () => this.#instanceFrames())
   }
 
   /** Never rejects. @param mayEnd - false while the list may lack problems */
@@ -61,12 +66,34 @@ export class VoterRecords {
       ({ service: String(service), node: String(node), ...id !== undefined && { id: String(id) } })) ?? null
   }
 
-  /** If no voter answers, they are those that this node has, and not `complete`. */
-  async instances (deadlineMs: number): Promise<{ items: readonly LiteInstance[], complete: boolean }> {
-    const knowsAll = isReplica(this.#agent.kernel.feed)
-    const [answer] = knowsAll ? [] : await this.#askVoters('service-instances', null, deadlineMs)
-    if (answer === undefined) return { items: await this.#storedInstances(), complete: knowsAll }
-    return { items: answer.map(one => liteInstance(Object(one))), complete: true }
+  /** Asks one voter, and the next only if that fails. Without an answer, it lists the instances that this node has. */
+  async instances (deadlineMs: number): Promise<LiteServices> {
+    const { feed, open } = this.#agent.kernel
+    if (isReplica(feed)) return { items: await this.#storedInstances(), complete: this.#isInformed() }
+    const endMs = performance.now() + deadlineMs
+    for (const id of this.#otherVoters().toSorted((one, other) => Number(open.has(other)) - Number(open.has(one)))) {
+      const waitMs = Math.ceil(Math.min(deadlineMs / 2, endMs - performance.now()))
+      if (waitMs <= 0) break
+      const answer = await this.#instancesFrom(id, AbortSignal.timeout(waitMs)).catch(() => null)
+      if (answer !== null) return answer
+    }
+    return { items: await this.#storedInstances(), complete: false }
+  }
+
+  async #instancesFrom (voter: NodeId, signal: AbortSignal): Promise<LiteServices> {
+    const items: LiteInstance[] = []
+    for await (const frame of this.#agent.calls.call(voter, 'service-instances', null, signal)) {
+      if (frame === COMPLETE) return { items, complete: true }
+      if (items.length >= ITEMS_MAX.answer) break
+      items.push(...(frame as unknown[]).map(one => liteInstance(Object(one))))
+    }
+    return { items, complete: false }
+  }
+
+  async * #instanceFrames (): ReturnType<CallHandler> {
+    const isComplete = this.#isInformed()
+    yield * framesOf(this.#storedInstances())
+    if (isComplete) yield COMPLETE
   }
 
   async #storedInstances (): Promise<readonly LiteInstance[]> {
@@ -103,15 +130,20 @@ export class VoterRecords {
     this.#isSaving = false
   }
 
-  /** @returns the answers of the other voters that come in time */
-  async #askVoters (name: string, input: unknown, deadlineMs: number): Promise<ReadonlyArray<readonly unknown[]>> {
-    const { kernel, calls } = this.#agent
-    const signal = AbortSignal.timeout(Math.ceil(Math.min(ANSWER_MS, deadlineMs / 4)))
+  /** The other voters that may answer. */
+  #otherVoters (): readonly NodeId[] {
+    const { kernel } = this.#agent
     // Without a quorum, the log does not tell which voters are down.
     const mayAnswer = (id: NodeId): boolean =>
       isDegraded(kernel) ? kernel.open.has(id) : !isUnreachable(kernel.control, id)
-    const voters = kernel.control.voters.filter(id => id !== kernel.self && mayAnswer(id))
-    const answers = await Promise.allSettled(voters.map(async id => {
+    return kernel.control.voters.filter(id => id !== kernel.self && mayAnswer(id))
+  }
+
+  /** @returns the answers of the other voters that come in time */
+  async #askVoters (name: string, input: unknown, deadlineMs: number): Promise<ReadonlyArray<readonly unknown[]>> {
+    const { calls } = this.#agent
+    const signal = AbortSignal.timeout(Math.ceil(Math.min(ANSWER_MS, deadlineMs / 4)))
+    const answers = await Promise.allSettled(this.#otherVoters().map(async id => {
       const items: unknown[] = []
       for await (const frame of calls.call(id, name, input, signal))
         if (items.push(...frame as unknown[]) >= ITEMS_MAX.answer) break

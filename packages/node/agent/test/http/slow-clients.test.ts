@@ -4,9 +4,9 @@ import { connect, type NetConnectOpts } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { index, wallMs } from '@hivemind/base'
+import { index, servicesSocketOf, wallMs } from '@hivemind/base'
 import t, { type Test } from 'tap'
-import { LiteSocket } from '../../src/lite/lite-socket.ts'
+import { LiteSockets } from '../../src/lite/lite-socket.ts'
 import { liteSummary } from '../../src/lite/lite-summary.ts'
 import { FakeNode } from './fixtures/fake-node.ts'
 import { newSocketPath, raw, startServer } from './fixtures/server.ts'
@@ -58,10 +58,26 @@ t.test('accounts that do not read their answers do not lock the lite socket', as
   node.control().settings.set('lite.access', { id: 'lite.access', value: 'everyone', index: index(1), at: wallMs(0) })
   // An answer that does not fit into the kernel's buffer keeps its connection open.
   node.over = { members: node.members.map(member => ({ ...member, name: 'x'.repeat(200_000) })) }
-  const [lite, path] = [new LiteSocket(node, { warn: () => undefined }), newSocketPath()]
+  const [lite, path] = [new LiteSockets(node, { warn: () => undefined }), newSocketPath()]
   await lite.start(path)
   t.teardown(() => { lite.stop() })
   await holdConnections(t, { path }, 100)
   const { nodes } = await liteSummary(node)
   t.equal((await text(connect(path))).includes(`"nodes":${JSON.stringify(nodes)}`), true)
+})
+
+t.test('only a client of the socket for services makes the agent fetch the instances', async t => {
+  const node = new FakeNode()
+  const [lite, path] = [new LiteSockets(node, { warn: () => undefined }), newSocketPath()]
+  const setAccess = (value: string): unknown =>
+    node.control().settings.set('lite.access', { id: 'lite.access', value, index: index(1), at: wallMs(0) })
+  const fetches = t.capture(node.monitor.records, 'instances', node.monitor.records.instances)
+  await lite.start(path)
+  t.teardown(() => { lite.stop() })
+  setAccess('everyone')
+  t.match(await text(connect(path)), '"nodes"')
+  t.equal(fetches().length, 0)
+  t.equal(await text(connect(servicesSocketOf(path))), '{"items":[],"complete":true}\n')
+  setAccess('owner')
+  t.equal(await text(connect(servicesSocketOf(path))), 'null\n')
 })

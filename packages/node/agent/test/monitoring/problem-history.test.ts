@@ -54,7 +54,7 @@ function voter (dataDirectory: string) {
   const records = new VoterRecords({
     dataDirectory, calls: { handle: handlers.set.bind(handlers) }, runtime: { wallClock: { now: () => 100 } },
     log: { warn () {} }
-  } as never)
+  } as never, () => true)
   const told = async () => (await Readable.from(handlers.get('problem-history')?.(0) ?? []).toArray()).flat()
   return { records, told }
 }

@@ -9,8 +9,10 @@ import { accessSync, constants, existsSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import type { Args, Client, PATHS, Reply } from '@hivemind/api'
-import type { LiteSummary } from '@hivemind/api/health'
-import { HivemindError, LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET } from '@hivemind/base'
+import type { LiteServices, LiteSummary } from '@hivemind/api/health'
+import {
+  HivemindError, LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET, servicesSocketOf
+} from '@hivemind/base'
 import { type AgentLocation, destinationOf, type Environment, isLocal } from '@hivemind/command'
 
 /** The read-only routes that are used here. */
@@ -26,9 +28,14 @@ const READS = {
 } as const satisfies { readonly [Name in keyof typeof PATHS]?: (typeof PATHS)[Name]['path'] }
 type Read = keyof typeof READS
 
+export interface SummaryReader {
+  readonly cluster: () => Promise<LiteSummary>
+  readonly services: () => Promise<LiteServices>
+}
+
 export interface Reader {
   /** Set for an account that may not use the API. It can then read nothing else. */
-  readonly summary: (() => Promise<LiteSummary>) | null
+  readonly summary: SummaryReader | null
   readonly read: <Name extends Read>(name: Name, args?: Args<Name>) => Promise<Reply<Name>>
   readonly follow: Client['log']['follow']
   readonly close: () => void
@@ -45,7 +52,7 @@ export function readerOf (location: AgentLocation, deadlineMs: number, env: Envi
   }
   const liteSocket = liteSocketFor(location, env)
   return {
-    summary: liteSocket === null ? null : async () => await readSummary(liteSocket, deadlineMs),
+    summary: liteSocket === null ? null : summaryReaderOf(liteSocket, deadlineMs),
     async read (name, args) {
       const until = performance.now() + deadlineMs
       const quick = await readSocket(
@@ -127,12 +134,21 @@ function mayWrite (path: string): boolean {
   } catch { return false }
 }
 
+const summaryReaderOf = (liteSocket: string, deadlineMs: number): SummaryReader => ({
+  cluster: async () => await readSummary<LiteSummary>(liteSocket, deadlineMs),
+  async services () {
+    const path = servicesSocketOf(liteSocket)
+    // Agents before release 0.1.7 do not have this socket.
+    return existsSync(path) ? await readSummary<LiteServices>(path, deadlineMs) : { items: [], complete: false }
+  }
+})
+
 /** @throws {HivemindError} HIVE_AGENT_UNREACHABLE, HIVE_API_FORBIDDEN */
-async function readSummary (path: string, deadlineMs: number): Promise<LiteSummary> {
-  let summary: LiteSummary | null
+async function readSummary<Summary> (path: string, deadlineMs: number): Promise<Summary> {
+  let summary: Summary | null
   try {
     const chunks = await connect({ path, signal: AbortSignal.timeout(Math.ceil(deadlineMs)) }).toArray()
-    summary = JSON.parse(Buffer.concat(chunks).toString()) as LiteSummary | null
+    summary = JSON.parse(Buffer.concat(chunks).toString()) as Summary | null
   } catch {
     throw await liteError('HIVE_AGENT_UNREACHABLE', `the agent of this machine does not answer at ${path}`,
       'It is stopped, or has no cluster yet. Root can find out: sudo hivemind doctor.')

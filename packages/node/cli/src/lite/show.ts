@@ -1,6 +1,6 @@
 /** The commands of `hivemind-lite`. Each one prints the age of its data. */
 import type { LogRow, Meta, Role, RoleNode } from '@hivemind/api'
-import { type LiteSummary, liteInstance, verdictOf } from '@hivemind/api/health'
+import { type LiteServices, type LiteSummary, liteInstance, verdictOf } from '@hivemind/api/health'
 import { EXIT, HivemindError } from '@hivemind/base'
 import type { LiteQuery } from '@hivemind/command/clients'
 import { exitOfStatus, severityText, stateText, statusText } from '@hivemind/command/health'
@@ -15,7 +15,7 @@ import { VERSION } from '../version.ts'
 import type { WatchedList, WatchedRow } from './changes.ts'
 import type { LiteCommand } from './commands.ts'
 import { exitOf, healthLine } from './health.ts'
-import { liteError, type Reader } from './reader.ts'
+import { liteError, type Reader, type SummaryReader } from './reader.ts'
 import { byName, servicesTable, watchedInstance } from './services.ts'
 
 export interface LiteResult {
@@ -48,7 +48,7 @@ export async function show (
 const FOR_EVERY_ACCOUNT: readonly LiteCommand[] = ['status', 'nodes', 'services', 'health', 'who-leads']
 
 /** Run a command for an account that may not use the API. */
-async function showSummary (command: LiteCommand, read: () => Promise<LiteSummary>): Promise<LiteResult> {
+async function showSummary (command: LiteCommand, reader: SummaryReader): Promise<LiteResult> {
   if (command === 'version') {
     const item = { version: VERSION, agent: null }
     return { shown: { kind: 'Version', item, text: () => `hivemind-lite ${VERSION}` }, exit: EXIT.ok }
@@ -59,10 +59,10 @@ async function showSummary (command: LiteCommand, read: () => Promise<LiteSummar
       `this account may use status, nodes, services, health and who-leads, but not ${name}`,
       `Run it as root: sudo hivemind-lite ${name}.`)
   }
-  const { status, nodes: items, services = { items: [], complete: false }, meta } = await read()
+  const { status, nodes: items, meta } = await reader.cluster()
   if (command === 'health') return healthResult(status, meta)
   if (command === 'who-leads') return leaderResult({ leader: status.leader, degraded: meta.degraded }, meta)
-  if (command === 'services') return servicesResult(services, meta)
+  if (command === 'services') return servicesResult(await reader.services(), meta)
   if (command === 'nodes') return nodesResult(items, meta)
   const text = withAge(meta, style => summaryText(status, style))
   return { shown: { kind: 'Status', item: status, meta, text }, exit: exitOfStatus(status.verdict) }
@@ -148,9 +148,9 @@ async function showServices (reader: Reader): Promise<LiteResult> {
   return servicesResult({ items: items.map(liteInstance), complete }, meta)
 }
 
-function servicesResult ({ items: all, complete }: NonNullable<LiteSummary['services']>, meta: Meta): LiteResult {
+function servicesResult ({ items: all, complete }: LiteServices, meta: Meta): LiteResult {
   const items = all.toSorted(byName)
-  const gaps = complete ? '' : '\ninstances may be missing, because no voter has listed them'
+  const gaps = complete ? '' : '\ninstances may be missing, because no voter has listed them all'
   const text = withAge(meta, style => servicesTable(items, style) + gaps)
   return {
     shown: { kind: 'ServiceInstanceList', items, meta, more: { complete }, text },
