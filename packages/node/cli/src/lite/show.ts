@@ -16,7 +16,7 @@ import type { WatchedList, WatchedRow } from './changes.ts'
 import type { LiteCommand } from './commands.ts'
 import { exitOf, healthLine } from './health.ts'
 import { liteError, type Reader, type SummaryReader } from './reader.ts'
-import { byName, servicesTable, watchedInstance } from './services.ts'
+import { byName, servicesTable, watchedServices } from './services.ts'
 
 export interface LiteResult {
   readonly shown: Result
@@ -62,7 +62,7 @@ async function showSummary (command: LiteCommand, reader: SummaryReader): Promis
   const { status, nodes: items, meta } = await reader.cluster()
   if (command === 'health') return healthResult(status, meta)
   if (command === 'who-leads') return leaderResult({ leader: status.leader, degraded: meta.degraded }, meta)
-  if (command === 'services') return servicesResult(await reader.services(), meta)
+  if (command === 'services') return servicesResult(await reader.services(), items, meta)
   if (command === 'nodes') return nodesResult(items, meta)
   const text = withAge(meta, style => summaryText(status, style))
   return { shown: { kind: 'Status', item: status, meta, text }, exit: exitOfStatus(status.verdict) }
@@ -113,7 +113,7 @@ async function showNodes (reader: Reader): Promise<LiteResult> {
 
 const nodesResult = (items: LiteSummary['nodes'], meta: Meta): LiteResult => ({
   shown: { kind: 'MemberList', items, meta, text: withAge(meta, style => nodes(items, style)) },
-  watched: { rows: items.map(watchedNode), isComplete: true },
+  watched: { rows: items.map(watchedNode), mayLack: () => false },
   exit: EXIT.ok
 })
 
@@ -144,18 +144,21 @@ const nodes = (members: LiteSummary['nodes'], style: Style): string =>
   }, style)
 
 async function showServices (reader: Reader): Promise<LiteResult> {
-  const { items, complete, meta } = await reader.read('service-list')
-  return servicesResult({ items: items.map(liteInstance), complete }, meta)
+  const [{ items, complete, meta }, members] =
+    await Promise.all([reader.read('service-list'), reader.read('member-list')])
+  return servicesResult({ items: items.map(liteInstance), complete }, members.items, meta)
 }
 
-function servicesResult ({ items: all, complete }: LiteServices, meta: Meta): LiteResult {
+function servicesResult (
+  { items: all, complete }: LiteServices, members: LiteSummary['nodes'], meta: Meta
+): LiteResult {
   const items = all.toSorted(byName)
   const gaps = complete ? '' : '\ninstances may be missing, because no voter has listed them all'
   const text = withAge(meta, style => servicesTable(items, style) + gaps)
   return {
     shown: { kind: 'ServiceInstanceList', items, meta, more: { complete }, text },
     // A voter that has restarted without a quorum lacks the instances of the nodes that it does not reach.
-    watched: { rows: items.map(watchedInstance), isComplete: complete && !meta.stale },
+    watched: watchedServices(items, members, complete && !meta.stale),
     exit: complete ? EXIT.ok : EXIT.degraded
   }
 }

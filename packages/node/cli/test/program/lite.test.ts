@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type Answers, answering, META, row, status } from '../answering.ts'
+import { type Answers, answering, META, member, row, status } from '../answering.ts'
 import { ranLite } from '../running.ts'
 
 async function lite (
@@ -62,13 +62,13 @@ t.test('--json prints the envelope with its metadata', async t => {
   })
 })
 
-t.test('--changes prints one line for each change, and none for ages, reasons or an incomplete list', async t => {
+t.test('--changes prints one line for each change, none for reasons, and unknown for what a list may lack', async t => {
   const wiki = { service: 'wiki', node: 'a', address: '10.0.0.1', port: 80, protocol: 'tcp', tags: [], standby: false }
   const listed = (health: string, reason: string) => ({ items: [{ ...wiki, health, reason }], complete: true })
   const lists = [
     listed('failing', 'one'),
-    { items: [], complete: false },
     listed('failing', 'two'),
+    { items: [], complete: false },
     listed('passing', '')
   ]
   const agent = await answering({ 'service-list': () => (lists.shift() ?? { items: [], complete: true }) as never })
@@ -78,10 +78,33 @@ t.test('--changes prints one line for each change, and none for ages, reasons or
   const { out } = await ranLite(['services', '--changes', '--addr', agent.addr], { stop: stop.signal, onOut })
   t.strictSame(out.trim().replace(/^\S+ /gm, '').split('\n'), [
     'added wiki a 10.0.0.1:80/tcp failing',
+    'changed wiki a 10.0.0.1:80/tcp unknown',
     'changed wiki a 10.0.0.1:80/tcp passing',
     'removed wiki a 10.0.0.1:80/tcp passing'
   ])
   t.equal((await ranLite(['status', '--changes'])).exit, 2)
+})
+
+t.test('--changes keeps the forgotten instance of a silent node as unknown while the node is a member', async t => {
+  const wiki = { service: 'wiki', address: '10.0.0.1', port: 80, protocol: 'tcp', health: 'passing' }
+  const lists = [['dead', 'back', 'up'].map(node => ({ ...wiki, node, tags: [], standby: false, reason: '' }))]
+  const members = [
+    member('dead', { condition: 'unreachable' }), member('back', { sinceMs: 0 }), member('up', { sinceMs: 60_000 })
+  ]
+  const agent = await answering({
+    'service-list': () => ({ items: lists.shift() ?? [], complete: true }) as never,
+    'member-list': () => ({ items: members })
+  })
+  t.teardown(agent.close)
+  const stop = new AbortController()
+  const onOut = (line: string): void => {
+    if (line.includes('removed wiki dead')) stop.abort()
+    else if (line.includes('removed wiki up')) members.shift()
+  }
+  const { out } = await ranLite(['services', '--changes', '--addr', agent.addr], { stop: stop.signal, onOut })
+  t.strictSame(out.trim().replace(/^\S+ |\S+\/tcp /gm, '').split('\n').slice(3), [
+    'changed wiki back unknown', 'changed wiki dead unknown', 'removed wiki up passing', 'removed wiki dead unknown'
+  ])
 })
 
 t.test('health exits 0 ok, 1 warning, 2 critical, 3 unknown', async t => {
