@@ -4,11 +4,11 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import type { Client, Status } from '@hivemind/api'
 import { EXIT, HivemindError, LIMITS, parseName, shellWord } from '@hivemind/base'
-import { type Context, dial, errorOf, parsedBy, pause, socketAddr, throwIfInterrupted } from '@hivemind/command'
+import { type Context, dial, parsedBy, pause, socketAddr, throwIfInterrupted } from '@hivemind/command'
 import { type AgentSettings, assertUnused, lastError, removeSettings } from '@hivemind/command/local-agent'
 import { formatDuration } from '@hivemind/command/output'
 import { addressOptions, addressSettings, checkFree, defaultAddress } from './address-options.ts'
-import { configureAndStart, exitError, type StartedAgent } from './start.ts'
+import { configureAndStart, exitError, type StartedAgent, waitOverError } from './start.ts'
 
 const POLL_MS = 30
 
@@ -101,17 +101,10 @@ async function pollWhileAlive<Found>(
         throw error
     }
     if (performance.now() > until && started.ended() === null)
-      throw new HivemindError(
-        errorOf('HIVE_CLI_WAIT_OVER', `${doing} took longer than ${formatDuration(waitMs)}${obstacleOf(dataDir)}`, { hint })
-      )
+      throw await waitOverError(dataDir, `${doing} took longer than ${formatDuration(waitMs)}`, hint)
     await Promise.race([pause(POLL_MS, stop), started.whenEnded])
     throwIfInterrupted(stop, hint)
   }
-}
-
-function obstacleOf (dataDir: string): string {
-  const obstacle = lastError(dataDir)
-  return obstacle === null ? '' : `: ${obstacle.message}`
 }
 
 /** Delete the settings of an agent that failed to start, so that the user can try again; then rethrow the error. */

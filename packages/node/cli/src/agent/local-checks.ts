@@ -91,6 +91,14 @@ function diskCheck (dataDir: string): { readonly row: CheckRow, readonly isFull:
   return { row: diskRow(bavail * bsize, blocks * bsize), isFull: bavail * bsize < SPACE_MIN_BYTES }
 }
 
+/** An agent that waits for space cannot write that down, so the command looks at the disk itself. */
+export function diskShortage (dataDir: string): string | null {
+  if (!existsSync(dataDir)) return null
+  const { row: [, verdict, found], isFull } = diskCheck(dataDir)
+  if (isFull) return `the disk of ${dataDir} is full`
+  return verdict === 'failing' ? `the disk of ${dataDir} is nearly full (${found})` : null
+}
+
 const fullRow = (shortage: string): CheckRow =>
   ['disk', 'failing', shortage, sharedProblem('disk-full', 'node', { node: 'this node', shortage }).steps]
 

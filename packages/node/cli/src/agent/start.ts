@@ -211,5 +211,14 @@ async function startService (dataDir: string): Promise<number | null> {
     if (pid !== null || hasFailed) return pid
   }
   const hint = 'See why with: systemctl status hivemind'
-  throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', `${UNIT} has not started an agent`, { hint }))
+  throw await waitOverError(dataDir, `${UNIT} has not started an agent`, hint)
+}
+
+/** The error for an agent that is late. It names what the agent waits for, if that is known. */
+export async function waitOverError (dataDir: string, message: string, hint: string): Promise<HivemindError> {
+  const shortage = (await import('./local-checks.ts')).diskShortage(dataDir)
+  const obstacles = [lastError(dataDir)?.message, shortage].filter(text => text != null).join('; ')
+  return new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', obstacles === '' ? message : `${message}: ${obstacles}`, {
+    hint: shortage === null ? hint : `Free some space. ${hint}`
+  }))
 }
