@@ -150,7 +150,8 @@ export async function checkServers (server: NameServer) {
     ...others.map(({ name }) => ({ name, answers: positionsByServer.get(name) != null }))
   ]
   return {
-    hosts, servers, problems, degraded, zones: listZones(server).zones, driver: server.updateStatus
+    hosts, servers, problems, degraded, zones: listZones(server).zones, driver: server.updateStatus,
+    ...server.awaited !== null && { waitsFor: server.awaited }
   }
 }
 

@@ -163,6 +163,12 @@ export class NameServer {
     this.#reportsFile.renew()
   }
 
+  /** What the server needs before it gives its zones to other servers; null once it has caught up. */
+  get awaited (): string | null {
+    if (!this.status.isLoading) return null
+    return this.status.awaitsLeader ? 'a leader' : 'the services of the nodes'
+  }
+
   get port (): number { return this.#listener?.port ?? 0 }
   get counters (): Counters { return sumCounters([this.#responder.counts, ...this.#listener?.counts ?? []]) }
   /** State of the dynamic updates; null when none are configured. */
@@ -226,8 +232,7 @@ export class NameServer {
     const { problemCount } = this.directory
     const problems = problemCount === 0 ? '' : `, ${problemCount} problems`
     const quorum = this.status.degradedSince === null ? '' : ', no quorum'
-    const awaited = this.status.awaitsLeader ? 'a leader' : 'the services of the nodes'
-    const loading = this.status.isLoading ? `, waiting for ${awaited}` : ''
+    const loading = this.awaited === null ? '' : `, waiting for ${this.awaited}, zone transfers withheld`
     const names = `${this.config.zone} serial ${serial}, ${nodes?.size ?? 0} names`
     this.#context.report(`${names}, port ${this.port}${problems}${quorum}${loading}`)
   }

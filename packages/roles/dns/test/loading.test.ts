@@ -161,6 +161,20 @@ t.test('without a leader, a server answers from its file, denies nothing and tra
   t.equal(await overUdp(cluster, 'web.service'), 'NOERROR aa')
 })
 
+t.test('a server says that it withholds transfers, until it has caught up', async t => {
+  const cluster = await start(t, { degraded: true, feeds: [offer('b', 'db'), offer('c', 'web')] })
+  const report = (): string | undefined => cluster.said.findLast(one => one.type === 'report')?.text
+  t.match(report(), 'waiting for a leader, zone transfers withheld')
+  t.match(await cluster.ask('check', {}), { waitsFor: 'a leader' })
+  await cluster.degrade(false)
+  await until('the end of the wait', async () => {
+    await cluster.grant().settled()
+    return isReady(cluster) === true
+  })
+  t.notMatch(report(), 'withheld')
+  t.equal(Object(await cluster.ask('check', {})).waitsFor, undefined)
+})
+
 t.test('saved facts end when their node reports or is unreachable, and do not return with it', async t => {
   await runEarlierServer(t)
   const cluster = await start(t, {})

@@ -118,7 +118,7 @@ export const dnsCheck = defineCommand({
   }
 })
 
-function checkText ({ hosts, servers, problems, zones, degraded, driver }: DnsCheck, style: Style): string {
+function checkText ({ hosts, servers, problems, zones, degraded, driver, waitsFor }: DnsCheck, style: Style): string {
   const table = renderTable(
     {
       columns: [
@@ -152,9 +152,13 @@ function checkText ({ hosts, servers, problems, zones, degraded, driver }: DnsCh
     `zones: ${printable(zones.map(({ name, serial }) => `${name} serial ${serial}`).join(', '))}`,
     ...driver == null ? [] : [driverText(driver, style)],
     ...degraded ? [paint(style, 'red', 'no quorum: nodes and static records may be out of date')] : [],
+    ...waitsFor === undefined ? [] : [paint(style, 'yellow', withheldText(waitsFor))],
     ...problems.map(problem => paint(style, 'yellow', `problem: ${printable(problem)}`))
   ].join('\n')
 }
+
+const withheldText = (awaited: string): string =>
+  `waiting for ${printable(awaited)}: this server withholds zone transfers, NOTIFY and dynamic updates`
 
 const STATES: Readonly<Record<DnsDriver['state'], string>> = {
   equal: 'is in sync', behind: 'is behind', elsewhere: 'is updated by another name server'
