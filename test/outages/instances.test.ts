@@ -72,6 +72,7 @@ for (const [stopped, other] of [['one', 'two'], ['two', 'one']] as const) {
     t.strictSame(answers, [`200 ${PORTS[other]}`])
     t.notOk((await site.problems()).includes('service-down service/shop'))
     t.match(await site.type('a', 'why service/shop'), `service deregister shop --id ${stopped}`)
+    t.match(await site.type('a', `why service/shop/${other}`), `:${PORTS[other]}) is passing.`)
     servers.set(stopped, await site.startGunicorn('b', PORTS[stopped]))
     await untilInDns(BOTH)
     await until('its return to the balancer', async () => (await answersOfMany()).length === 2)

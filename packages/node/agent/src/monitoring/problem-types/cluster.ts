@@ -95,10 +95,12 @@ export const CLUSTER_TYPES = {
     meaning: 'Every instance of a [registered service](../how-to/dns.md#when-a-service-is-down) fails its check, ' +
       'or is on an unreachable node.',
     advice: 'Start an instance. If the service is no longer needed, deregister it, or drain or remove its dead node.',
-    cause: ({ service, unreachable, failing }: LostService) => `service ${service} has no working instance: ${[
-      ...failing.length === 0 ? [] : [`its check fails on ${someNames(failing)}`],
-      ...unreachable.length === 0 ? [] : [`${someNames(unreachable)} cannot be reached`]
-    ].join(', and ')}`,
+    cause: ({ service, unreachable, failing }: LostService) => {
+      const failures = failing.length === 0 ? [] : [`its check fails on ${someNames(failing)}`]
+      if (unreachable.length === 0) return `service ${service} has no working instance: ${failures.join()}`
+      const silence = `${someNames(unreachable)} cannot be reached, though the service may still run there`
+      return `no instance of service ${service} is known to work: ${[...failures, silence].join(', and ')}`
+    },
     remedy: ({ unreachable: [node] }) => node === undefined
       ? [step('Start an instance. To see why their checks fail: ', hivemind`service list --on all`)]
       : [

@@ -6,6 +6,7 @@ import { DependencyGraph, subjectOf } from '../../../monitoring/causes/graph.ts'
 import { timeText } from '../../../os/time.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
 import { explain } from '../../../why/explanation.ts'
+import { healthNotes } from '../../../why/instance-health.ts'
 import type { Clock } from '../../../why/stories.ts'
 import { findSubjects, type Subject } from '../../../why/subjects.ts'
 import { askerOf } from '../../auth/authorisation.ts'
@@ -45,7 +46,13 @@ export const handlers: HandlersOf<'why'> = {
     const subjects = (await find(subjectOf(object))).filter(({ kind }) => scope === undefined || !OF_CLUSTER.has(kind))
     if (subjects.length === 0 && scope !== undefined) throw outsideScope(object, scope)
     if (subjects.length === 0) throw isIndexed ? await unknownObject(object, history, find) : stillIndexing(object)
-    const items = await Promise.all(subjects.map(async one => await explain(one, { history, graph, ended, clock })))
+    // The list does not say to which application an instance belongs, so a scoped token sees none.
+    const showsInstances = scope === undefined && subjects.some(({ kind }) => kind === 'service')
+    const instances = showsInstances ? (await node.monitor.records.instances(deadlineMs)).items : []
+    const items = await Promise.all(subjects.map(async subject => {
+      const explanation = await explain(subject, { history, graph, ended, clock })
+      return { ...explanation, notes: [...healthNotes(subject, instances), ...explanation.notes] }
+    }))
     const gaps = [...isIndexed ? [] : [INDEXING], ...complete ? [] : [NO_VOTER], ...scope ? [SCOPED] : []]
     const mark = stepMarker(askerOf(call), node.control())
     return list(call, 'ExplanationList', items.map(one =>
