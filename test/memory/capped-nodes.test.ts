@@ -66,7 +66,7 @@ t.test('each node takes a sixth replica, for which neither the estimates nor the
 t.test('when a node dies, the others keep what they had, and take only the replicas that fit', async t => {
   const before = [...cluster.containers('a'), ...cluster.containers('b')]
   await cluster.lose('c')
-  await until('two successors', () => cluster.containers().length === before.length + 2, PATIENCE_MS)
+  await until('the five tiny successors', () => cluster.containers().length === before.length + 5, PATIENCE_MS)
   const { type } = await problemWith(
     /large.* has no node: .* of memory are free, 521.0 MiB needed \(guests count as [\d.]+ MiB, .* reservedMiB keeps/)
   t.match(type, /^(no-node|replicas-missing)$/, 'placement or the deployer reports it')

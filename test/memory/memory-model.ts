@@ -1,14 +1,14 @@
 /**
- * The model of rollouts on nodes with little memory. It adds the real scheduler, the real measurement of peaks, and
+ * The model of rollouts on nodes with little memory. It adds the real scheduler, the real measurement of memory, and
  * reports of memory that arrive late.
  */
-import { MEASURED_MEMORY, type MemoryReport, type ReplicaFields } from '@hivemind/contracts'
+import { MEASURED_MEMORY, type MemoryReport, PRESENT_MEMORY, type ReplicaFields } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import { Model } from '../../packages/roles/deployer/test/model/model.ts'
 import type { Container, ModelNode } from '../../packages/roles/deployer/test/model/node.ts'
 import {
-  nextPeaks, type Peaks, reportOf
-} from '../../packages/roles/hypervisor/src/hypervisor/controllers/memory-peaks.ts'
+  firstUse, type MemoryUse, nextUse, reportOf
+} from '../../packages/roles/hypervisor/src/hypervisor/controllers/memory-meter.ts'
 import { MEASURE_MS } from '../../packages/roles/hypervisor/src/hypervisor/guests/usage-meter.ts'
 import { reviseVm } from '../../packages/roles/hypervisor/src/placement/guests/revisions.ts'
 import { ClusterCapacity } from '../../packages/roles/hypervisor/src/placement/scheduler/rank.ts'
@@ -39,7 +39,9 @@ export class MemoryModel extends Model {
   /** The most that the programs of one node have used together. */
   mostUsedMiB = 0
   failedAt = Infinity
-  readonly #peaks = new Map<string, Peaks>()
+  /** By node: the use that it reports for each replica, instead of the real one. */
+  readonly claimsMiB = new Map<string, number>()
+  readonly #uses = new Map<string, MemoryUse>()
   readonly #meters = new Map<string, Meter>()
 
   constructor (seed: number) {
@@ -59,7 +61,7 @@ export class MemoryModel extends Model {
       const facts = Object.entries(row.facts).map(([id, fact]) => [id, { ...fact as object, memory: reports?.get(id) }])
       return { ...row, facts: Object.fromEntries(facts) }
     })
-    return { ...view, feeds, capabilities: [...view.capabilities ?? [], MEASURED_MEMORY] }
+    return { ...view, feeds, capabilities: [...view.capabilities ?? [], MEASURED_MEMORY, PRESENT_MEMORY] }
   }
 
   #usedMiB ({ row, startedAt }: Container): number {
@@ -72,9 +74,10 @@ export class MemoryModel extends Model {
     const { row, startedAt } = one
     if (startedAt === null || fieldsOf(row).sharesMemory !== true) return []
     const fact = { state: 'running', since: startedAt } as const
-    const peaks = nextPeaks(this.#peaks.get(row.id) ?? null, this.#usedMiB(one), fact, this.now)
-    this.#peaks.set(row.id, peaks)
-    return [[row.id.toLowerCase(), reportOf(peaks, fieldsOf(row).inheritedMiB ?? 0, fact, this.now)]]
+    const reading = { fact, mib: this.claimsMiB.get(row.parent) ?? this.#usedMiB(one), now: this.now }
+    const use = nextUse(this.#uses.get(row.id) ?? firstUse(fact, fieldsOf(row).expectedMiB), reading)
+    this.#uses.set(row.id, use)
+    return [[row.id.toLowerCase(), reportOf(use, reading)]]
   }
 
   #watch ({ name, containers, downSince }: ModelNode): void {

@@ -29,6 +29,7 @@ const IDLE = {
   image: 'tools', network_mode: 'none', storage_opt: { size: '32M' }, stop_signal: 'SIGKILL',
   command: ['sh', '-c', 'sleep 3600']
 }
+const STOP_FIRST = { deploy: { update_config: { order: 'stop-first' } } }
 const database = (version: number): object => ({
   services: { db: { ...IDLE, environment: { VERSION: version }, volumes: ['data:/data'] } },
   volumes: { data: { 'x-hivemind': { size: '64M' } } }
@@ -69,11 +70,22 @@ t.test('a new service with a volume still needs 128 MiB', async t => {
 })
 
 t.test('an update that has no room beside its old replica is refused, with advice that works', async t => {
-  const file = save('bank', { services: { large: { ...IDLE, mem_limit: '250m' } } })
-  t.match(await cluster.run(['apply', '-f', file, '--yes']), { code: 6, stderr: /old replicas.*app stop bank/s })
-  await cluster.hivemind('app', 'stop', 'bank', '--yes')
+  const large = { ...IDLE, mem_limit: '250m' }
+  t.match(await cluster.run(['apply', '-f', save('bank', { services: { large } }), '--yes']),
+    { code: 6, stderr: /old replicas.*update_config.order:\s+stop-first/s })
   await cluster.hivemind('app', 'remove', 'wiki', '--yes')
-  await cluster.hivemind('apply', '-f', file, '--yes', '--no-start')
-  await cluster.hivemind('app', 'start', 'bank', '--wait', '2m')
+  const file = save('bank', { services: { large: { ...large, ...STOP_FIRST } } })
+  const { stdout, stderr } = await cluster.run(['plan', '-f', file])
+  t.match(stdout + stderr, 'interrupts bank/large')
+  expectOk(await cluster.apply(file, ['--yes']))
   t.hasStrict((await cluster.status('bank')).replicas, [{ memoryLimit: '250.0 MiB' }])
+})
+
+t.test('stop-first replaces no replica by itself, and holds for the next restart', async t => {
+  const names = async () => (await cluster.status('blog')).replicas.map(({ name }) => name)
+  const before = await names()
+  expectOk(await apply('blog', { services: { web: { ...IDLE, ...STOP_FIRST } } }))
+  t.strictSame(await names(), before)
+  const { stdout, stderr } = expectOk(await cluster.run(['app', 'restart', 'blog', '--yes']))
+  t.match(stdout + stderr, 'interrupts blog/web')
 })

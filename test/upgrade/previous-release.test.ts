@@ -13,7 +13,7 @@ import { requireRelease } from './cluster/require-release.ts'
 const old = requireRelease('0.1.6')
 const { cluster, hivemind, step } = await import('./cluster/upgrade-steps.ts')
 const { addDataSteps, addUpgradeSteps, applyText, start, type } = await import('./cluster/protected-application.ts')
-const { findPeak, MEASURED, measureReplica } = await import('./cluster/measured-replica.ts')
+const { findPresentUse, MEASURED, measureReplica } = await import('./cluster/measured-replica.ts')
 const { retireField, useRetiredField } = await import('./cluster/retired-field.ts')
 
 const ledger = new Ledger(cluster.fleet.directory, 'ledger')
@@ -40,7 +40,7 @@ addUpgradeSteps('0.1.6', consumeEvents)
 
 step('the consumer continues at the position that it has stored under 0.1.6', consumeEvents)
 step('the field that was retired under 0.1.6 keeps its value', useRetiredField)
-step('the replica keeps the peak that 0.1.6 has measured', findPeak)
+step('the peak that 0.1.6 has measured no longer counts', findPresentUse)
 
 step('the unchanged file keeps the measured replica, until its application is removed', async t => {
   t.hasStrict(await applyText('new', 'cache', MEASURED), { changed: false, release: 1 })

@@ -1,6 +1,6 @@
 /**
- * A replica without a limit, whose peak of memory only the old release has seen. The new one can know it only from
- * what the old one has stored.
+ * A replica without a limit, whose peak of memory only the old release has seen. That peak stops counting when the
+ * upgrade is finished.
  *
  * Load it only after `requireRelease`, like `upgrade-steps.ts`.
  */
@@ -32,21 +32,20 @@ services:
 `
 
 /** No other replica of the cluster lacks a limit, so the hypervisors report only this one. */
-async function hasSettledPeak (): Promise<boolean> {
+async function settledMiB (): Promise<number> {
   const facts = await type('new', 'role facts hypervisor -o json')
-  const peakMiB = Number(/"peakMiB": ?(\d+)/.exec(facts)?.[1])
-  return peakMiB >= PEAK_MIB && /"isSettled": ?true/.test(facts)
+  return /"isSettled": ?true/.test(facts) ? Number(/"peakMiB": ?(\d+)/.exec(facts)?.[1]) : Number.NaN
 }
 
 export async function measureReplica (t: Test): Promise<void> {
   t.hasStrict(await applyText('old', 'cache', MEASURED), { outcome: 'serving' })
-  await until('the peak of the replica', hasSettledPeak, 120_000)
+  await until('the peak of the replica', async () => await settledMiB() >= PEAK_MIB, 120_000)
   expectOk(await cluster.fleet.run('a', ['hive:app', 'exec', 'cache', 'web', '--', '/bin/busybox', 'touch', '/free']))
   const page = await until('the end of its peak', async () =>
     /^200 [\w-]{36}\n$/.exec(await request('cache.test'))?.[0])
   await addClient('the measured replica', async () => await request('cache.test'), new RegExp(`^${page}$`))
 }
 
-export async function findPeak (t: Test): Promise<void> {
-  await t.resolves(until('the peak of the replica', hasSettledPeak))
+export async function findPresentUse (t: Test): Promise<void> {
+  await t.resolves(until('the present use of the replica', async () => await settledMiB() < PEAK_MIB, 120_000))
 }

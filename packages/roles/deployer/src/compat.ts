@@ -7,8 +7,8 @@
 
 import {
   APPARMOR, formerlyRefused, HYPERVISOR_OFFERS, isPrivateList, JOBS, MEASURED_MEMORY, newResourceOptions, type Plan,
-  PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT, REPLICAS_FEATURE, ROUTE_ACCESS, RULE_OWNERS, RUNTIME_OPTIONS, readFacts,
-  type ServiceSpec, SHARED_DISKS, STORED_VARIABLES, withoutAppArmor
+  PRESENT_MEMORY, PROTECTED_VOLUMES, RELEASE_SNAPSHOT_SUPPORT, REPLICAS_FEATURE, ROUTE_ACCESS, RULE_OWNERS,
+  RUNTIME_OPTIONS, readFacts, type ServiceSpec, SHARED_DISKS, STORED_VARIABLES, withoutAppArmor, withoutUpdateOrder
 } from '@hivemind/contracts'
 import type { NamedSpec } from './state/applications.ts'
 import type { View } from './view.ts'
@@ -118,6 +118,15 @@ export const supportsSharedDisks = capability(SHARED_DISKS)
 
 /** Release 0.1.5 measures no replica, and counts each without a limit as its estimate. */
 export const supportsMeasuredMemory = capability(MEASURED_MEMORY)
+
+/** Release 0.1.6 counts replicas by their peaks, and knows no `stop-first`. */
+export const supportsPresentMemory = capability(PRESENT_MEMORY)
+
+export const expectedMemoryField = (mib: number | undefined, view: View) =>
+  supportsPresentMemory(view) ? { expectedMiB: mib } : { inheritedMiB: mib }
+
+export const withKnownUpdateOrder = <Wanted extends NamedSpec>(service: Wanted, view: View): Wanted =>
+  supportsPresentMemory(view) ? service : { ...service, spec: withoutUpdateOrder(service.spec) }
 
 /** Release 0.1.4 has no records of access rules, and cannot read a revision whose routes have `auth`. */
 export const supportsRouteAccess = capability(ROUTE_ACCESS)

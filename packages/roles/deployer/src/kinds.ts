@@ -127,6 +127,7 @@ export const RELEASE = defineKind(RELEASE_KINDS.release, {
   at: count('When, in milliseconds since 1970.'),
   services: z.record(z.string(), z.object({ revision: z.int(), replicas: z.int() }))
     .describe('By service, the number of its revision and of its replicas.'),
+  stopFirst: z.array(z.string()).optional().describe('The services whose `update_config.order` is `stop-first`.'),
   backups: z.record(z.string(), z.string()).optional().describe('By volume, how often it is backed up.'),
   standbys: z
     .record(z.string(), z.int())

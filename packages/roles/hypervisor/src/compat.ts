@@ -6,9 +6,11 @@
  *
  * Both roles load this file, so it imports neither. That keeps `fetchWholeFileSystem` in `transfer/disks.ts`.
  */
+
 import { chmodSync, chownSync, existsSync, rmSync, statSync } from 'node:fs'
-import { GUEST_NETWORKS, type Memory, REPLICAS_FEATURE } from '@hivemind/contracts'
+import { GUEST_NETWORKS, type Memory, type MemoryReport, REPLICAS_FEATURE } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
+import * as z from 'zod'
 import { NETWORKS_FEATURE } from './shared/exposure.ts'
 import { type HypervisorFact, hasFeature, type MoveFact } from './shared/facts.ts'
 import { type Image, LAYERS_FEATURE } from './shared/image.ts'
@@ -112,6 +114,16 @@ export function closeResolverDirectory (directory: string, pid: number): void {
 
 /** Release 0.1.5 gives replicas without a limit their estimates, even from the reserve. So do we until it is gone. */
 export const promisedCapMiB = (leftMiB: number, needed: Memory): number => Math.max(leftMiB, needed.estimatedMiB)
+
+/** The file beside a replica in which release 0.1.6 has left its peaks of memory. */
+export const STORED_PEAKS = {
+  file: 'memory-peaks.json', schema: z.object({ presentMiB: z.int(), previousMiB: z.int() })
+} as const
+
+/** These peaks count until the upgrade is finished, or an upgraded node would look emptier than the others. */
+export const withStoredPeaks = (
+  { peakMiB, isSettled }: MemoryReport, peaks: z.output<typeof STORED_PEAKS.schema> | null
+): MemoryReport => ({ peakMiB: Math.max(peakMiB, peaks?.presentMiB ?? 0, peaks?.previousMiB ?? 0), isSettled })
 
 /** Release 0.1.4 recognises a failed move by these first words of the field `problem`. */
 export const MOVE_FAILED = 'it did not move'

@@ -12,14 +12,16 @@ const measured = (peakMiB: number): Memory => memoryOf(replica(), { run: 1, memo
 
 const COUNTS: ReadonlyArray<readonly [string, Memory, measuredMiB: number]> = [
   ['a limit counts in full, whatever is reported', memoryOf({ memoryMiB: 512 }, { run: 0, memory: settled(4) }), 512],
-  ['a small replica counts as its peak with the margin', measured(4), 21],
+  ['a small replica counts as its use with the margin', measured(4), 21],
   ['so does a large one', measured(400), 516],
   ['a replica without a report counts as its estimate', memoryOf(replica(), { run: 1 }), 128],
   ['so does one that starts', memoryOf(replica(), { run: 1, memory: { peakMiB: 4, isSettled: false } }), 128],
   ['unless it has used more already', memoryOf(replica(), { run: 1, memory: { peakMiB: 400, isSettled: false } }), 516],
   ['a report from before a restart does not lower it', memoryOf(replica(), { run: 0, memory: settled(4) }), 128],
-  ['a replacement counts as its predecessor', memoryOf(replica(400)), 516],
+  ['a replacement of release 0.1.6 counts as its predecessor', memoryOf(replica(400)), 516],
   ['it counts as its estimate if that is more', memoryOf(replica(4)), 128],
+  ['an expected use replaces the estimate',
+    memoryOf({ memoryMiB: 128, replica: { sharesMemory: true, expectedMiB: 4 } }), 21],
   ['a malformed report is no report', memoryOfDefinition(replica(), { run: 1, memory: settled(-900) }), 128]
 ]
 for (const [title, memory, measuredMiB] of COUNTS) t.test(title, async t => t.equal(memory.measuredMiB, measuredMiB))

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Plan, ServiceChange } from '@hivemind/contracts'
 import type { Change, ProposedRelease, ReleaseRequest, Wanted } from '../checks/change.ts'
+import { withKnownUpdateOrder } from '../compat.ts'
 import { completeServices } from '../releases/completion.ts'
 import { stopsAfter } from '../releases/consequences/stopped-services.ts'
 import { type Draft, draftOf, type PrivateParts } from '../releases/draft.ts'
@@ -35,7 +36,8 @@ export async function orderRelease (request: ReleaseRequest, context: OrderConte
 async function proposeRelease (request: ReleaseRequest, base: Change, context: OrderContext): Promise<ProposedRelease> {
   const { application, inventory, snapshot, caller } = base
   const variables = await fillVariables(request, inventory, context)
-  const completion = completeServices({ ...request, services: variables.services }, caller, inventory, snapshot)
+  const known = variables.services.map(one => withKnownUpdateOrder(one, snapshot.view))
+  const completion = completeServices({ ...request, services: known }, caller, inventory, snapshot)
   const { services, schedules } = completion
 
   const parts = await readPrivateParts(context, comparedServices(application))

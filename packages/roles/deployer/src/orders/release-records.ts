@@ -1,7 +1,7 @@
 /** What a new release puts into the log, and the order of those writes. */
 
 import { randomBytes } from 'node:crypto'
-import { RELEASE_REASONS } from '@hivemind/contracts'
+import { RELEASE_REASONS, withoutUpdateOrder } from '@hivemind/contracts'
 import type { Caller, RoleFact } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
 import type { Change, ChangeWith, ProposedRelease } from '../checks/change.ts'
@@ -31,7 +31,9 @@ export function recordsOf (drafted: Drafted, { app, application, inventory, call
   const names = new SecretNames(parts)
   const revisions = draft.services
     .filter(({ keeps }) => keeps === undefined)
-    .map(one => ({ app, service: one.name, number, spec: one.spec, images: one.images, ...names.of(one.private) }))
+    .map(one => ({
+      app, service: one.name, number, spec: withoutUpdateOrder(one.spec), images: one.images, ...names.of(one.private)
+    }))
   const sourceHosts = application === undefined ? [] : sourceHostsOf(application, draft, inventory)
   return { record: releaseRecord(drafted, number, caller), revisions, secrets: names.added, sourceHosts }
 }
@@ -54,6 +56,8 @@ function releaseRecord ({ request, draft, variables, takeover }: Drafted, number
   if (caller.reason) record.message = caller.reason.slice(0, MESSAGE_MAX).toWellFormed()
   if (Object.keys(backups).length > 0) record.backups = backups
   if (Object.keys(standbys).length > 0) record.standbys = standbys
+  const stopFirst = draft.services.filter(({ spec }) => spec.stopsFirst).map(({ name }) => name)
+  if (stopFirst.length > 0) record.stopFirst = stopFirst
   return fittedRelease({ ...record, ...variables.fields, ...takeover.fields })
 }
 

@@ -78,6 +78,7 @@ export function draftOf (
   // After a failure or during a shadow, even unchanged services make a new release, which ends that state.
   const changed = app?.wanted !== number || removed.length > 0 ||
     !isDeepStrictEqual(schedules, schedulesOf(releases?.get(number))) ||
+    services.some(({ name, spec }) => spec.stopsFirst !== current.get(name)?.spec.stopsFirst) ||
     services.some(one => one.change.action !== 'keep' || !hasSameCount(one))
   return { services, removed, scale, schedules, changed }
 }
@@ -134,7 +135,7 @@ const differing = (one: Readonly<Record<string, unknown>>, other: Readonly<Recor
 function comparedFields (spec: ServiceSpec): Readonly<Record<string, unknown>> {
   const {
     container, image: _image, filesImage: _files, imageSource: _source, replicas: _replicas, runtime: _runtime,
-    appArmor: _appArmor, ...fields
+    appArmor: _appArmor, stopsFirst: _order, ...fields
   } = spec
   const volumes = spec.volumes.map(({ backup: _backup, standbySeconds: _seconds, ...volume }) => volume)
   return { ...fields, ...container, volumes }

@@ -8,7 +8,7 @@ import type { Release } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
 import { type Application, isProtected, type NamedSpec, ownValue, protectionOf } from '../state/applications.ts'
 import { colocatedGroups } from '../state/colocation.ts'
-import { nodesFor, servicePeakMiB } from '../state/free-memory.ts'
+import { expectedUseMiB, nodesFor } from '../state/free-memory.ts'
 import { currentRelease, type ScaledService } from '../state/history.ts'
 import { TAGS } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
@@ -118,7 +118,7 @@ export const spreadStandbys = (standbys: Standbys, services: readonly ScaledServ
 /** How many nodes have the memory and the tags for a group. `placement` checks the rest, and reports it in `status`. */
 function countFittingNodes (app: string, group: readonly ScaledService[], snapshot: Snapshot): number {
   const needed = group.filter(({ spec }) => !spec.job).flatMap(({ name, spec, replicas }) =>
-    new Array(replicas).fill(memoryOfSpec(spec, servicePeakMiB(snapshot, app, name)))).reduce(addMemory, NO_MEMORY)
+    new Array(replicas).fill(memoryOfSpec(spec, expectedUseMiB(snapshot, app, name)))).reduce(addMemory, NO_MEMORY)
   const own = snapshot.ownedBy(app, GUEST_KINDS.guest)
     .filter(({ tags }) => group.some(({ name }) => name === tags[TAGS.service]))
   return nodesFor(snapshot, group.map(({ spec }) => spec), needed, own).length

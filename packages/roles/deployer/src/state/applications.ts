@@ -62,13 +62,15 @@ export function readApplications (rows: readonly ResourceRow[]): ReadonlyMap<str
 
 /** The services of a release; none if the release does not exist, as for the number 0. */
 export function servicesOf ({ row, app, releases, revisions }: Application, release: number): ServiceVersion[] {
-  return Object.entries(releases.get(release)?.services ?? {}).flatMap(([name, { revision: number, replicas }]) => {
+  const { services = {}, stopFirst = [] } = releases.get(release) ?? {}
+  return Object.entries(services).flatMap(([name, { revision: number, replicas }]) => {
     const revision = revisionName({ app: row.name, service: name, number })
     const found = revisions.get(revision)
     if (found === undefined) return []
     const { app: _app, service: _service, ...fields } = found
     const scaled = ownValue(app.scale, name) ?? replicas
-    return [{ ...fields, name, revision, replicas: Math.min(scaled, scaleMaxOf({ spec: found.spec, replicas })) }]
+    const spec: ServiceSpec = stopFirst.includes(name) ? { ...found.spec, stopsFirst: true } : found.spec
+    return [{ ...fields, name, revision, spec, replicas: Math.min(scaled, scaleMaxOf({ spec, replicas })) }]
   })
 }
 

@@ -1,25 +1,35 @@
 /** How much memory guests take, and which nodes have room for more. Pure. */
 import {
-  addMemory, fitsMemory, fixedMemory, GUEST_KINDS, type Memory, memoryOfDefinition, NO_MEMORY, type ReplicaFields,
+  addMemory, fitsMemory, fixedMemory, MEMORY_ESTIMATE_MIB, type Memory, memoryOfDefinition, memoryReportIn, NO_MEMORY,
   type ServiceSpec, subtractMemory
 } from '@hivemind/contracts'
 import { type MemberRow, parseSelector, type ResourceRow, selects } from '@hivemind/role'
-import { TAGS } from './names.ts'
-import type { Snapshot } from './snapshot.ts'
+import type { Replica, Snapshot } from './snapshot.ts'
 
 export const memoryOf = (snapshot: Snapshot, row: ResourceRow): Memory =>
   memoryOfDefinition(row.definition, snapshot.factOf(row))
 
+/** A replica that starts says little about its service, unless it already exceeds the estimate. */
+function largestUseMiB (replicas: readonly Replica[], snapshot: Snapshot): number | undefined {
+  const uses = replicas.flatMap(({ row }) => memoryReportIn(snapshot.factOf(row)) ?? [])
+    .map(({ peakMiB, usedMiB = peakMiB, isSettled }) => isSettled || usedMiB > MEMORY_ESTIMATE_MIB ? usedMiB : 0)
+  return Math.max(0, ...uses) || undefined
+}
+
 /**
- * The largest peak among the replicas of a service that should run and have no limit; undefined if none is known. The
- * last report of a lost node still counts.
+ * What a new replica without a limit will probably use; undefined if nothing tells. Only measurements count, and never
+ * what was expected of another replica. The last report of a silent node holds only for the same revision, and only
+ * until that node is removed, so that a false one cannot keep a service down.
  */
-export function servicePeakMiB (snapshot: Snapshot, app: string, service: string): number | undefined {
-  const peaks = snapshot.ownedBy(app, GUEST_KINDS.guest)
-    .filter(({ tags }) => tags[TAGS.service] === service && tags[TAGS.run] === undefined)
-    .filter(({ definition: { wanted, replica } }) => wanted === 'running' && (replica as ReplicaFields)?.sharesMemory)
-    .map(row => memoryOf(snapshot, row).peakMiB)
-  return Math.max(0, ...peaks) || undefined
+export function expectedUseMiB (
+  snapshot: Snapshot, app: string, service: string, revision?: string
+): number | undefined {
+  const started = snapshot.replicasOf(app)
+    .filter(one => one.service === service && one.isStarted && !one.isRun && one.phase !== 'lost')
+  const { living = [], silent = [] } = Object.groupBy(started, ({ phase }) => phase === 'unknown' ? 'silent' : 'living')
+  const isSibling = (one: Replica): boolean => one.revision === revision
+  return largestUseMiB(living.filter(isSibling), snapshot) ?? largestUseMiB(silent.filter(isSibling), snapshot) ??
+    largestUseMiB(living, snapshot)
 }
 
 /** @returns undefined for a node that has not reported */

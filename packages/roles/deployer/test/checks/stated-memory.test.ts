@@ -53,7 +53,11 @@ for (const [title, before, after, isRefused] of UPDATES) {
     deployer.put('vm', 'shop.web.1.1', neighbour(), { ...OWN, 'hivemind-service': 'web' })
     deployer.role.apply({ resources: deployer.role.resources.map(onFirstNode) })
     const { refusals } = await deployer.plan({ web: limited(600, 1, after) }, ADMIN)
-    const refusal = /^web needs 600.0 MiB of memory while its old replicas still serve, but a has 424.0 MiB .*app stop/
-    t.match(refusals.filter(text => text.includes('of memory')), isRefused ? [refusal] : { length: 0 })
+    const refusal =
+      /^web needs 600.0 MiB of memory while its old replicas still serve, but a has 424.0 MiB .*stop-first/
+    t.match(
+      refusals.filter(text => text.includes('of memory')),
+      isRefused ? [refusal] : { length: 0 }
+    )
   })
 }

@@ -1,6 +1,6 @@
 /** The orders of people, as they reach the log of the model. */
 import { isDeepStrictEqual } from 'node:util'
-import { serviceSpec, shadowOrder } from '@hivemind/contracts'
+import { serviceSpec, shadowOrder, withoutUpdateOrder } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type * as z from 'zod'
 import { APP, type App, RELEASE, REVISION, type Release, releaseName, revisionName } from '../../src/kinds.ts'
@@ -52,7 +52,7 @@ export class ModelClient {
     const known = [this.servicesOf(serving), this.servicesOf(wanted)]
     const services = Object.fromEntries(Object.entries(drafts).map(([service, draft]) => {
       const given = serviceSpec.parse({ image: 'good', ...draft })
-      const spec = { ...given, replicas: 1 }
+      const spec = { ...withoutUpdateOrder(given), replicas: 1 }
       const isSame = (number = 0): boolean => isDeepStrictEqual(
         this.#log.find(REVISION.name, revisionName({ app, service, number }))?.definition['spec'], spec)
       const number = known.map(release => release[service]?.revision).find(isSame) ?? wanted + 1
@@ -61,7 +61,9 @@ export class ModelClient {
       if (number > wanted) this.#replace(REVISION.name, revisionName(revision), revision)
       return [service, { revision: number, replicas: given.replicas }]
     }))
-    this.#release({ origin: 'apply', services, ...takes && { takes } }, isKilled ? null : { canaryPercent, shadow })
+    const stopFirst = Object.keys(drafts).filter(name => drafts[name]?.stopsFirst)
+    this.#release({ origin: 'apply', services, stopFirst, ...takes && { takes } },
+      isKilled ? null : { canaryPercent, shadow })
   }
 
   rollback (restores: number): void {

@@ -102,6 +102,7 @@ export class Hypervisor {
   readonly #memory = new SharedMemory({
     directory: () => this.#guestsDirectory, offeredMiB: () => offeredMiB(this.#context.config),
     measures: () => this.#context.view.measuresMemory === true,
+    countsPresentUse: () => this.#context.view.countsPresentMemory === true,
     vms: () => this.#vms, workers: () => this.#guests?.all ?? []
   })
   readonly #containerWatch = new ContainerWatch()

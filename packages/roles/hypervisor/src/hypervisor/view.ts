@@ -7,7 +7,7 @@
  */
 import {
   BACKUP_JOB, GUEST_NETWORKS, type GuestNetworksReport,
-  IMAGE_ARCHITECTURES, MEASURED_MEMORY,movesTo, RELEASE_SNAPSHOT, type ReleaseSnapshot, readRows,
+  IMAGE_ARCHITECTURES, MEASURED_MEMORY, movesTo, PRESENT_MEMORY, RELEASE_SNAPSHOT, type ReleaseSnapshot, readRows,
   SALVAGE
 } from '@hivemind/contracts'
 import {
@@ -70,6 +70,8 @@ export interface View {
   readonly isFenced: boolean
   /** Whether the log has a manifest with `FILE_MOVES`. */
   readonly movesFiles: boolean
+  /** Whether the log has a manifest with `PRESENT_MEMORY`. */
+  readonly countsPresentMemory?: boolean
   /** Whether the log has a manifest with `MEASURED_MEMORY`. */
   readonly measuresMemory?: boolean
   /** Whether the log has a manifest with `IMAGE_ARCHITECTURES`. */
@@ -159,6 +161,7 @@ class ViewTracker implements StateTracker<View> {
       movesFiles: this.#capabilities.includes(FILE_MOVES),
       recordsArchitectures: this.#capabilities.includes(IMAGE_ARCHITECTURES),
       measuresMemory: this.#capabilities.includes(MEASURED_MEMORY),
+      countsPresentMemory: this.#capabilities.includes(PRESENT_MEMORY),
       mayReportDamage: this.#capabilities.includes(SALVAGE),
       others: [...this.#members.values()]
         .filter(({ id }) => id !== self.id && this.#facts.has(id))

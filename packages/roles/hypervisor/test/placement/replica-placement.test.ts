@@ -88,12 +88,14 @@ t.test('a replica waits with the numbers and the setting, until its neighbours a
   const cluster = new Replicas({ memoryMiB: 0, reservedMiB: 632 })
   cluster.offers['a'] = { ...cluster.offers['a'], memoryMiB: 328 }
   for (const name of ['one', 'two', 'three']) await cluster.add(name, UNLIMITED(name))
-  const refusal = (free: string, counted: string): string => `a: ${free} of memory are free, 128.0 MiB needed ` +
-    `(guests count as ${counted}, and the hypervisor's setting reservedMiB keeps 632.0 MiB)`
-  t.match(cluster.status('three').problem, refusal('72.0 MiB', '256.0 MiB until all are measured'))
+  const refusal = (free: string, counted: string, largest: string): string =>
+    `a: ${free} of memory are free, 128.0 MiB needed ` +
+    `(guests count as ${counted}, and the hypervisor's setting reservedMiB keeps 632.0 MiB; largest: ${largest})`
+  t.match(cluster.status('three').problem,
+    refusal('72.0 MiB', '256.0 MiB until all are measured', 'shop/one 128.0 MiB, shop/two 128.0 MiB'))
   cluster.more['a'] = { one: measuredAt(4), two: measuredAt(160) }
   await cluster.settle()
-  t.match(cluster.status('three').problem, refusal('91.0 MiB', '237.0 MiB'))
+  t.match(cluster.status('three').problem, refusal('91.0 MiB', '237.0 MiB', 'shop/two 216.0 MiB, shop/one 21.0 MiB'))
   cluster.more['a'] = { one: measuredAt(4), two: measuredAt(40) }
   await cluster.settle()
   t.equal(cluster.vm('three').parent, 'a')

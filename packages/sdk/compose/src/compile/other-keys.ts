@@ -8,8 +8,8 @@ type Table = Readonly<Record<string, Readonly<Record<string, string>>>>
 const NO_LABELS = 'not used: nothing reads labels here'
 export const OWN_NAME = 'not used: in the cluster, its name begins with that of the application'
 const NO_SHARES = 'not used: containers have limits here, but no shares or reservations'
-const ROLLOUT = 'not used: new replicas start before the old ones stop, unless they write to a volume that is not ' +
-  '"concurrent", and a release that fails is rolled back'
+export const ROLLOUT = 'not used: new replicas start before the old ones stop, unless update_config.order is ' +
+  'stop-first or they write to a volume that is not "concurrent", and a release that fails is rolled back'
 
 const NOTED: Table = {
   '': { version: 'not used; Docker does not read it either' },
@@ -37,8 +37,12 @@ const NOTED: Table = {
   'services.*.volumes.tmpfs': { mode: 'not used: it is for the type tmpfs' },
   'services.*.networks.*': { 'priority gw_priority': 'not used: networks count in the order of their names' },
   'services.*.deploy': {
-    'labels': NO_LABELS, 'update_config rollback_config': ROLLOUT,
+    'labels': NO_LABELS, 'rollback_config': ROLLOUT,
     'endpoint_mode': 'not used: the name of a service has the addresses of its replicas'
+  },
+  'services.*.deploy.update_config': {
+    'parallelism delay failure_action monitor max_failure_ratio':
+      'not used: all replicas of a service are updated together, and a release that fails is rolled back'
   },
   'services.*.deploy.resources.reservations': { 'cpus memory': NO_SHARES },
   'services.*.deploy.restart_policy': {

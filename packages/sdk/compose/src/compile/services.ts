@@ -14,7 +14,7 @@ import { Definitions, type ProjectContext } from './definitions.ts'
 import { compileExposure } from './exposure.ts'
 import { compileImage } from './image.ts'
 import { MountCompiler } from './mounts.ts'
-import { remarkOnUnread } from './other-keys.ts'
+import { ROLLOUT, remarkOnUnread } from './other-keys.ts'
 import { compileEnvironment, compileSecrets, compileUsers, usesVariables } from './private-part.ts'
 import { Relations } from './relations.ts'
 import { compileRuntime } from './runtime.ts'
@@ -92,7 +92,7 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   const draft = {
     container: { ...compileContainer(service, job), ...present({ aliases, tmpfs: [...tmpfs.values()] }) },
     job, replicas, dependsOn: relations.dependenciesOf(name), networks: relations.networksOf(service), volumes, files,
-    secrets, ...timing,
+    secrets, ...timing, ...stopsFirst(service) && !job && { stopsFirst: true },
     ...compileExposure(service, runtime.hostNetwork === true, auth => compileUsers(auth, secretFiles, project)),
     ...Object.keys(rights).length > 0 && { rights }, ...Object.keys(runtime).length > 0 && { runtime }
   }
@@ -103,6 +103,13 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   const { data: spec, error } = serviceDraft.safeParse(draft)
   if (error !== undefined) originOf(service, error.issues[0]?.path[0] as Field).checked(serviceDraft, draft)
   return image && spec && hidden && { name: label, image, pack, spec, private: hidden, ...variables }
+}
+
+function stopsFirst (service: Value): boolean {
+  const order = service.get('deploy').get('update_config').get('order')
+  const isStopFirst = order.text() === 'stop-first'
+  if (order.isGiven && !isStopFirst) order.note(ROLLOUT)
+  return isStopFirst
 }
 
 function countOf (

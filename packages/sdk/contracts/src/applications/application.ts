@@ -200,6 +200,8 @@ export const serviceDraft = z.strictObject({
   /** A job is stopped after this time, and has failed then. */
   timeoutSeconds: jobTimeoutSeconds.optional(),
   replicas: z.int().min(0).max(APPLICATION_LIMITS.replicasMax).default(1),
+  /** Compose's `update_config.order: stop-first`. It is stored in the release, so that it replaces no replica. */
+  stopsFirst: z.literal(true).optional(),
   /** With `restart`, the service gets new replicas whenever the other one does. */
   dependsOn: z.array(z.strictObject({
     service: applicationName, condition: z.enum(DEPENDENCY_CONDITIONS), restart: z.literal(true).optional()
@@ -238,6 +240,8 @@ export const serviceSpec = serviceDraft.extend({
   .refine(spec => areDistinct(mountPathsOf(spec)), 'expected one mount for each path')
   .refine(fitsIn(APPLICATION_LIMITS.specBytesMax), `expected at most ${APPLICATION_LIMITS.specBytesMax} bytes`)
 export type ServiceSpec = z.output<typeof serviceSpec>
+
+export const withoutUpdateOrder = <Spec extends ServiceDraft>({ stopsFirst: _order, ...spec }: Spec) => spec
 
 export const mountPathsOf = ({ volumes, files, secrets, container, rights }: ServiceDraft): readonly string[] =>
   [...volumes, ...files, ...secrets, ...container.tmpfs ?? [], ...rights?.hostPaths ?? []].map(({ path }) => path)

@@ -11,13 +11,18 @@ import { lacksMemoryLimit, memoryMiBOf, REPLICA_DEFAULTS, type ReplicaFields } f
 /** The capability of hypervisors that measure replicas, and that keep the cap of these out of their reserve. */
 export const MEASURED_MEMORY = 'hypervisor.measured-memory/1'
 
+/** The capability of hypervisors that report the present use of replicas, and no longer their peaks. */
+export const PRESENT_MEMORY = 'hypervisor.present-memory/1'
+
 /** What a replica may grow by before a report says so. */
 export const MEMORY_MARGIN = { share: 0.25, leastMiB: 16 } as const
 
 /** What a node reports about a replica without a limit. Absent up to release 0.1.5, and until `upgrade finish`. */
 export const memoryReport = z.object({
-  /** The most that it has recently used, without the page cache. */
+  /** What it is counted by: its use, or more while it starts. Release 0.1.6 reports the peak of two days here. */
   peakMiB: z.int().min(0).max(67_108_864),
+  /** What it uses without the page cache, or last used if it does not run. Absent without `PRESENT_MEMORY`. */
+  usedMiB: z.int().min(0).max(67_108_864).optional(),
   /** Whether its program has run for long enough to be judged by that. */
   isSettled: z.boolean()
 })
@@ -27,22 +32,22 @@ export type MemoryReport = z.output<typeof memoryReport>
 export interface Memory {
   /** Each replica without a limit counts as its estimate. */
   readonly estimatedMiB: number
-  /** It counts as its peak with the margin, and at least as its estimate until it has settled. */
+  /** It counts as its use with the margin. If nothing predicts that, its estimate is the least until it settles. */
   readonly measuredMiB: number
-  /** What `measuredMiB` becomes if all replicas settle at their present peaks. */
+  /** What `measuredMiB` becomes if all replicas settle at their present use. */
   readonly settledMiB: number
-  /** It counts as its bare peak. */
-  readonly peakMiB: number
+  /** It counts as its use without the margin. */
+  readonly bareMiB: number
 }
 
 export const fixedMemory = (mib: number): Memory =>
-  ({ estimatedMiB: mib, measuredMiB: mib, settledMiB: mib, peakMiB: mib })
+  ({ estimatedMiB: mib, measuredMiB: mib, settledMiB: mib, bareMiB: mib })
 
 export const NO_MEMORY = fixedMemory(0)
 
 const combine = (one: Memory, other: Memory, sign: number): Memory => ({
   estimatedMiB: one.estimatedMiB + sign * other.estimatedMiB, measuredMiB: one.measuredMiB + sign * other.measuredMiB,
-  settledMiB: one.settledMiB + sign * other.settledMiB, peakMiB: one.peakMiB + sign * other.peakMiB
+  settledMiB: one.settledMiB + sign * other.settledMiB, bareMiB: one.bareMiB + sign * other.bareMiB
 })
 
 export const addMemory = (one: Memory, other: Memory): Memory => combine(one, other, 1)
@@ -53,21 +58,27 @@ export interface MemoryUser {
   /** Its limit, or its estimate. */
   readonly memoryMiB: number
   readonly run?: number
-  readonly replica?: Pick<ReplicaFields, 'sharesMemory' | 'inheritedMiB' | 'isFailover' | 'isReturning'> | undefined
+  readonly replica?: Pick<ReplicaFields, 'sharesMemory' | 'expectedMiB' | 'inheritedMiB' | 'isReturning'> | undefined
 }
 
 /** The fields of a node's fact about that guest. */
 const memoryFact = z.object({ run: z.int(), memory: memoryReport.optional() })
 type MemoryFact = z.output<typeof memoryFact>
 
+/** The memory in a fact that has not been parsed. */
+export const memoryReportIn = (fact: unknown): MemoryReport | undefined => memoryFact.safeParse(fact).data?.memory
+
+export const expectedMiBOf = (replica: MemoryUser['replica']): number | undefined =>
+  replica?.expectedMiB ?? replica?.inheritedMiB
+
 export function memoryOf ({ memoryMiB, run, replica }: MemoryUser, fact?: MemoryFact): Memory {
   if (replica?.sharesMemory !== true) return fixedMemory(memoryMiB)
-  const peakMiB = fact?.memory?.peakMiB ?? replica.inheritedMiB ?? 0
-  const settledMiB = Math.ceil(peakMiB * (1 + MEMORY_MARGIN.share)) + MEMORY_MARGIN.leastMiB
+  const bareMiB = fact?.memory?.peakMiB ?? expectedMiBOf(replica) ?? 0
+  const settledMiB = Math.ceil(bareMiB * (1 + MEMORY_MARGIN.share)) + MEMORY_MARGIN.leastMiB
   // A report may be from before a restart.
   const isSettled = fact?.memory?.isSettled === true && fact.run === run
-  const measuredMiB = isSettled ? settledMiB : Math.max(memoryMiB, settledMiB)
-  return { estimatedMiB: memoryMiB, measuredMiB, settledMiB, peakMiB }
+  const measuredMiB = isSettled || replica.expectedMiB !== undefined ? settledMiB : Math.max(memoryMiB, settledMiB)
+  return { estimatedMiB: memoryMiB, measuredMiB, settledMiB, bareMiB }
 }
 
 type Definition = Readonly<Record<string, unknown>>
@@ -85,10 +96,10 @@ export const memoryToEnter = (counted: Memory, replica: MemoryUser['replica']): 
   replica?.isReturning === true ? { ...counted, measuredMiB: counted.settledMiB } : counted
 
 /** What a new replica of a service counts as. */
-export const memoryOfSpec = (spec: ServiceSpec, inheritedMiB?: number): Memory =>
+export const memoryOfSpec = (spec: ServiceSpec, expectedMiB?: number): Memory =>
   memoryOf({
     memoryMiB: memoryMiBOf(spec),
-    replica: lacksMemoryLimit(spec) ? { sharesMemory: true, inheritedMiB } : {}
+    replica: lacksMemoryLimit(spec) ? { sharesMemory: true, expectedMiB } : {}
   })
 
 interface MemoryHolder {
@@ -107,11 +118,11 @@ export const holdsMemory = ({ wanted, run, volumes = [], replica }: MemoryHolder
 
 /**
  * Whether a node with `free` can take a guest. The estimates do not let the successor of a lost replica in where the
- * peaks leave too little for it: the kernel would kill the largest replica there, and so spread the outage.
+ * others leave too little for it: a replica there would be killed, which would spread the outage.
  */
 export function fitsMemory (needed: Memory, free: Memory, isFailover = false): boolean {
   const left = subtractMemory(free, needed)
-  return left.measuredMiB >= 0 || (left.estimatedMiB >= 0 && (!isFailover || left.peakMiB >= 0))
+  return left.measuredMiB >= 0 || (left.estimatedMiB >= 0 && (!isFailover || left.bareMiB >= 0))
 }
 
 /** Whether there may be enough memory for a guest once the replicas that start have been measured. */

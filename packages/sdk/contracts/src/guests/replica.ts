@@ -67,8 +67,12 @@ export const replicaFields = z.object({
   appArmor: serviceDraft.shape.appArmor,
   /** Set if the replica has no memory limit, so that `memoryMiB` is only an estimate. */
   sharesMemory: z.literal(true).optional(),
-  /** Without a limit: the largest peak of memory among the replicas that its service had when it was created. */
+  /** Without a limit: the memory that the other replicas of its service used before it got its node. */
+  expectedMiB: z.int().min(0).optional(),
+  /** What release 0.1.6 has in place of `expectedMiB`. */
   inheritedMiB: z.int().min(0).optional(),
+  /** It belongs to a `stop-first` update, and so can have the memory of the replicas that it replaces. */
+  stopsFirst: z.literal(true).optional(),
   /** It takes the place of a replica whose node was lost. */
   isFailover: z.literal(true).optional(),
   /** Without a limit: its service has served before, and is down until this replica starts. */
@@ -88,7 +92,7 @@ type Definition = Readonly<Record<string, unknown>>
 
 export interface ReplicaOrder extends Pick<ReplicaFields,
   'application' | 'service' | 'revision' | 'isClone' | 'after' | 'reservedNames' | 'inheritedMiB' | 'isFailover' |
-  'isReturning'> {
+  'isReturning' | 'expectedMiB' | 'stopsFirst'> {
   readonly spec: ServiceSpec
   readonly diskGroup?: string | undefined
   /** The size with which its disk begins, if the spec has none. */
@@ -131,6 +135,7 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
     runtime, appArmor, sharesMemory, diskGroup, concurrent, after, reservedNames,
     inheritedMiB: sharesMemory && order.inheritedMiB, isFailover: order.isFailover,
     isReturning: sharesMemory && order.isReturning,
+    expectedMiB: sharesMemory && order.expectedMiB, stopsFirst: order.stopsFirst,
     ...order.run && { names: [], attachHash: order.run.attachHash }
   }
   return withoutUndefined({

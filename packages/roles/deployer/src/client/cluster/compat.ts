@@ -6,7 +6,7 @@ import type { AskOptions } from '@hivemind/command/roles'
 import type { Project, ProjectService } from '@hivemind/compose'
 import {
   APPARMOR, type ApplyRequest, formerlyRefused, type LogLine, newResourceOptions, type PlacedReplica, type Plan,
-  RUNTIME_OPTIONS, withoutAppArmor
+  PRESENT_MEMORY, RUNTIME_OPTIONS, withoutAppArmor, withoutUpdateOrder
 } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
 import type { Query, Rows, Source } from './log-sources.ts'
@@ -18,13 +18,22 @@ export async function isUpgraded (client: Client, capability: string = RUNTIME_O
   return items.find(({ name }) => name === 'hypervisor')?.performs.includes(capability) ?? true
 }
 
+/** A deployer of release 0.1.6 would refuse a service that has the field `stopsFirst`. */
+async function fitUpdateOrders (context: Context, project: Project): Promise<Project> {
+  const isUsed = project.services.some(({ spec }) => spec.stopsFirst)
+  if (!isUsed || await isUpgraded(await context.client(), PRESENT_MEMORY)) return project
+  context.progress.hint('note: until "hivemind upgrade finish", update_config.order is ignored')
+  return { ...project, services: project.services.map(one => ({ ...one, spec: withoutUpdateOrder(one.spec) })) }
+}
+
 /**
  * Give every service the field `runtime`, which makes it behave as under Docker. Release 0.1.2 does not know that
  * field. For such a cluster, the options that 0.1.2 ignored are dropped, and those that it refused are refused.
  *
  * @throws {HivemindError} HIVE_CLI_REFUSED
  */
-export async function fitToCluster (context: Context, project: Project): Promise<Project> {
+export async function fitToCluster (context: Context, given: Project): Promise<Project> {
+  const project = await fitUpdateOrders(context, given)
   const client = await context.client()
   const knowsAppArmor = await isUpgraded(client, APPARMOR)
   const known = ({ spec }: ProjectService) => knowsAppArmor ? spec : withoutAppArmor(spec)

@@ -4,9 +4,11 @@
  * Only stated sizes count, on both sides. What replicas without a limit need is known only when they run, and a pool
  * may add the machines that its service needs.
  */
+
 import type { ReplicaFields } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import { someOf } from '../../lists.ts'
+import { STOP_FIRST_ADVICE } from '../../rollout/model/memory.ts'
 import { freeMemoryOf } from '../../state/free-memory.ts'
 import type { ScaledService } from '../../state/history.ts'
 import { originalOf, TAGS } from '../../state/names.ts'
@@ -77,7 +79,6 @@ export function overlapRefusals (
     if (!fitsAlone || fitsOn(service, rooms)) return []
     const left = someOf(nodes.map(({ name }, index) => `${name} has ${sizeText(rooms[index] ?? 0)}`))
     return `${needOf(service)} while its old replicas still serve, but ${left} beside the limits. Add memory or a ` +
-      'node, or accept a pause: ' +
-      `make the change between hivemind app stop ${app} and app start (apply needs --no-start)`
+      `node, or ${STOP_FIRST_ADVICE}`
   })
 }

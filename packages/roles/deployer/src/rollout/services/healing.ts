@@ -10,7 +10,7 @@ import type { MemberRow } from '@hivemind/role'
 import { backoffMs } from '@hivemind/system'
 import { isLegacySpec } from '../../compat.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
-import { nodesFor, servicePeakMiB } from '../../state/free-memory.ts'
+import { expectedUseMiB, nodesFor } from '../../state/free-memory.ts'
 import { TAGS } from '../../state/names.ts'
 import type { Replica } from '../../state/snapshot.ts'
 import { LIMITS_MS } from '../model/clock.ts'
@@ -117,7 +117,7 @@ export function spread (version: ServiceVersion, own: readonly Replica[], rollou
 export function candidateNodes (
   { name, spec }: ServiceVersion, replicas: readonly Replica[], { name: app, snapshot }: RolloutState
 ): readonly MemberRow[] {
-  const needed = memoryOfSpec(spec, servicePeakMiB(snapshot, app, name))
+  const needed = memoryOfSpec(spec, expectedUseMiB(snapshot, app, name))
   return nodesFor(snapshot, [spec], needed).filter(node => !snapshot.isOfPool(node))
     .sort((one, other) => countOn(one, replicas) - countOn(other, replicas) || (one.name < other.name ? -1 : 1))
 }

@@ -1,10 +1,10 @@
 /** Turns a revision into the guest resource of a new replica, which the role `placement` then gives a node. Pure. */
 import { GUEST_KINDS, type ReplicaFields, replicaDefinition, startedReplica } from '@hivemind/contracts'
-import { isLegacySpec, supportsMeasuredMemory, supportsSharedDisks } from '../../compat.ts'
+import { expectedMemoryField, isLegacySpec, supportsMeasuredMemory, supportsSharedDisks } from '../../compat.ts'
 import type { Run } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { diskGroupOf } from '../../state/disk-groups.ts'
-import { servicePeakMiB } from '../../state/free-memory.ts'
+import { expectedUseMiB } from '../../state/free-memory.ts'
 import { networkName, TAGS, volumeName } from '../../state/names.ts'
 import { isAdminOnly, isTrusted, labelOf, partsOf } from '../../state/ownership.ts'
 import type { Machine } from '../../state/snapshot.ts'
@@ -13,7 +13,7 @@ import { type Cause, create, type Operation } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { offersOf } from './offers.ts'
 import { namesReservedBy } from './reserved-names.ts'
-import { stopsFirst } from './volumes.ts'
+import { isStopFirstUpdate, stopsFirst } from './volumes.ts'
 
 export interface NewReplica {
   readonly name: string
@@ -58,11 +58,14 @@ export function createReplica (version: ServiceVersion, replica: NewReplica, rol
   const spec = withAliasResources(rollout.name, version)
   const diskGroup = diskGroupOf(rollout.name, spec, rollout.application)
   const isMeasured = supportsMeasuredMemory(rollout.snapshot.view)
+  const expectedMiB = run ? undefined : expectedUseMiB(rollout.snapshot, rollout.name, version.name, revision)
+  const takesOver = !run && rollout.isChanged(version) && isStopFirstUpdate(version.name, rollout)
   const prepared = replicaDefinition({
     application: rollout.name, service: version.name, revision, spec, secret, hostname,
     diskGroup: supportsSharedDisks(rollout.snapshot.view) ? diskGroup : undefined,
     firstDiskMiB: firstDiskMiB(spec, rollout.snapshot),
-    inheritedMiB: run ? undefined : servicePeakMiB(rollout.snapshot, rollout.name, version.name),
+    ...expectedMemoryField(expectedMiB, rollout.snapshot.view),
+    stopsFirst: takesOver || undefined,
     isFailover: (isMeasured && isFailover) || undefined,
     isReturning: (isMeasured && !run && isReturning(version, rollout)) || undefined,
     networks: networksOf(rollout.name, version),

@@ -6,10 +6,12 @@
  * prepared, and start when the old ones have stopped. A rollback is the same update with the previous revision as its
  * target, so nothing has to remember what was done.
  */
+
 import type { Failure } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import type { Replica } from '../../state/snapshot.ts'
 import { LIMITS_MS } from '../model/clock.ts'
+import { lacksMemory, lowerExpectations, STOP_FIRST_ADVICE } from '../model/memory.ts'
 import { operationsOf } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { failureBy, type Gate, gateOf } from './gates.ts'
@@ -70,7 +72,11 @@ export function planUpdate (given: Service, writers: Writers, rollout: RolloutSt
   }))
   const upkeep = sets.flatMap(({ version, members }) => {
     const own = replicas.filter(({ revision }) => revision === version.revision)
-    return [...heal(version, own, members, rollout), ...spread(version, own, rollout)]
+    return [
+      ...heal(version, own, members, rollout),
+      ...spread(version, own, rollout),
+      ...lowerExpectations(own, rollout)
+    ]
   })
   const surplus = retireSurplus(service, sets, yielding, rollout)
 
@@ -162,7 +168,14 @@ function failureOf (
   const isChanged = rollout.isChanged(version)
   if (!rollout.isTrial || (!isChanged && version.replicas === service.fallback?.replicas)) return undefined
   const failed = members.find(one => gates.get(one)?.hasFailed === true && (isChanged || !one.isLive))
-  if (failed !== undefined) return failureBy(failed, gates.get(failed)?.note ?? '')
+  if (failed !== undefined) {
+    const overlaps = isChanged && !service.isExclusive && (service.fallback?.replicas ?? 0) > 0
+    // The advice comes first, because the numbers of many nodes are cut off.
+    const advice = overlaps && lacksMemory(failed)
+      ? `it does not fit beside the old replicas (add memory, or ${STOP_FIRST_ADVICE}); `
+      : ''
+    return failureBy(failed, advice + (gates.get(failed)?.note ?? ''))
+  }
   const silent = members.some(needsStart) &&
     service.replicas.find(one => one.isPinned && one.hasRun && isSilent(one, rollout, LIMITS_MS.gate))
   if (silent) return { service: service.name, replica: '', reason: `the node of ${silent.row.name} does not report` }

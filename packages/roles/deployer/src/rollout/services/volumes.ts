@@ -5,7 +5,9 @@
  * do so only if one release has both on that volume. A database whose service is renamed counts as another service,
  * and would destroy its files if it ran beside the old one.
  */
-import { type RouteGroup, type ServiceSpec, stoppedReplica, volumeResourceName } from '@hivemind/contracts'
+import {
+  type ReplicaFields, type RouteGroup, type ServiceSpec, stoppedReplica, volumeResourceName
+} from '@hivemind/contracts'
 import { needsConversion, type ServiceVersion, sharesNetwork } from '../../state/applications.ts'
 import { ingressesOf, TAGS, volumeResource } from '../../state/names.ts'
 import { listOf, type Replica } from '../../state/snapshot.ts'
@@ -33,9 +35,22 @@ export const stopsFirst = (version: ServiceVersion | undefined): boolean =>
 export const stopsForVolumes = (before: ServiceSpec, after: ServiceSpec): boolean =>
   writesAlone(before) || writesAlone(after) || needsConversion(before, after)
 
-/** Whether its volumes or a shared network make a service stop before it starts again. */
+/** Whether its volumes, a shared network or its file make a service stop before it starts again. */
 export const stopsToUpdate = (before: ServiceSpec, after: ServiceSpec): boolean =>
-  stopsForVolumes(before, after) || [before, after].some(sharesNetwork)
+  stopsForVolumes(before, after) || [before, after].some(spec => sharesNetwork(spec) || spec.stopsFirst)
+
+/** Whether the release on trial updates a service with `stop-first`. A rollback to a file without that key does too. */
+export function isStopFirstUpdate (name: string, { target, fallback }: RolloutState): boolean {
+  const [after, before] = [target.get(name), fallback.get(name)]
+  return after !== undefined && before !== undefined && after.revision !== before.revision && !after.spec.job &&
+    [after, before].some(({ spec }) => spec.stopsFirst)
+}
+
+/** Whether a `stop-first` update that has not passed still has the memory of the revision that served before. */
+function holdsBorrowedMemory (replica: Replica, { application }: RolloutState): boolean {
+  const { stopsFirst } = replica.row.definition['replica'] as ReplicaFields
+  return stopsFirst === true && replica.release > (application?.app.serving ?? 0) && !isDown(replica)
+}
 
 export function writersOf (replicas: readonly Replica[], rollout: RolloutState): Writers {
   const uses = replicas.filter(({ isPinned, isJob }) => isPinned && !isJob)
@@ -62,11 +77,12 @@ export function isExclusive (
   const runsAlone = ({ revision }: Replica): boolean => stopsFirst(rollout.versionOf(revision))
   if ([target, fallback].some(stopsFirst) || own.some(one => one.isLive && runsAlone(one))) return true
   if (target !== undefined && fallback !== undefined && stopsForVolumes(fallback.spec, target.spec)) return true
-  // A release that has failed or was replaced may have left a sole writer, or have taken the volumes away.
+  if (isStopFirstUpdate(name, rollout) || own.some(one => holdsBorrowedMemory(one, rollout))) return true
+  // A release that has failed or was replaced may have stopped the replicas that served, or have left a sole writer.
+  if (own.some(one => hasYielded(one) && [target?.revision, fallback?.revision].includes(one.revision))) return true
   const mayWrite = (one: Replica): boolean => !isDown(one) || !hasYielded(one)
-  return [target, fallback].some(version => version !== undefined && writtenBy(version, rollout).length > 0 && (
-    own.some(one => one.revision === version.revision && hasYielded(one)) ||
-    [...own, ...rivalsOf(version, writers, rollout)].some(one => runsAlone(one) && mayWrite(one))))
+  return [target, fallback].some(version => version !== undefined && writtenBy(version, rollout).length > 0 &&
+    [...own, ...rivalsOf(version, writers, rollout)].some(one => runsAlone(one) && mayWrite(one)))
 }
 
 export interface Handover extends Planned {
@@ -125,14 +141,14 @@ function hasFinishedRequests (replica: Replica, rollout: RolloutState): boolean 
 const hasYielded = ({ row }: Replica): boolean => row.tags[TAGS.yields] !== undefined
 
 /** A stopped replica gets the tag too. That changes its version, so the log refuses a start that is still in flight. */
-function yieldVolumes ({ row }: Replica): Operation {
+function yieldVolumes ({ row, isPinned }: Replica): Operation {
   const fields = { definition: stoppedReplica(row.definition), tags: { ...row.tags, [TAGS.yields]: 'true' } }
-  return change(row, fields, 'it leaves its volumes to another revision')
+  return change(row, fields, isPinned ? 'it leaves its volumes to another revision' : 'it stops for another revision')
 }
 
-function reclaimVolumes ({ row }: Replica): Operation {
+function reclaimVolumes ({ row, isPinned }: Replica): Operation {
   const { [TAGS.yields]: _yields, ...tags } = row.tags
-  return change(row, { tags }, 'it takes its volumes back')
+  return change(row, { tags }, isPinned ? 'it takes its volumes back' : 'its revision is to serve again')
 }
 
 export interface Evictions extends Planned { readonly unaffected: readonly Replica[] }

@@ -16,7 +16,7 @@ import { countRecentKills, recordKill } from '../guests/incidents.ts'
 import { cgroupUsage, groupsBelow, limitMemory, memoryLimitOf, processesOf, removeGroup } from '../os/cgroups.ts'
 import { MIB } from '../os/files.ts'
 import { memoryKillProblem, sharedMemoryProblem } from '../problems.ts'
-import { MemoryPeaks } from './memory-peaks.ts'
+import { type MeasuredReplica, MemoryMeter } from './memory-meter.ts'
 
 /** The cap also follows guests that end, and is restored if systemd has removed the group while it was empty. */
 export const ADJUST_MS = 1_000
@@ -36,6 +36,8 @@ export interface SharedMemoryOptions {
   readonly offeredMiB: () => number
   /** Whether the log has the capability `MEASURED_MEMORY`. */
   readonly measures: () => boolean
+  /** Whether it has `PRESENT_MEMORY`. */
+  readonly countsPresentUse: () => boolean
   /** The guests that the log puts on the node. */
   readonly vms: () => readonly Vm[]
   readonly workers: () => Iterable<Pick<GuestWorker, 'id' | 'fact' | 'startedWith'>>
@@ -64,23 +66,27 @@ export interface CapInputs {
   readonly needed: Memory
   /** The present cap, less what guests with a limit have taken since it was set; 0 without a cap. */
   readonly keptMiB: number
+  /** Whether the reserve or the guests have changed since the cap was set. */
+  readonly hasChanged: boolean
 }
 
 /**
  * The cap never grows into the reserve. It may already reach into it, if an admin has raised the reserve or an earlier
- * release has set the cap. It then falls only as far as the replicas allow, so that none is killed for it.
+ * release has set the cap. It then falls only as far as the replicas allow, so that none is killed for it. It does
+ * not follow their use in between, or it would end at the size of their quietest moment.
  */
-export const sharedCapMiB = ({ leftMiB, needed, keptMiB }: CapInputs): number =>
-  Math.max(leftMiB, Math.min(keptMiB, needed.estimatedMiB, needed.measuredMiB), MEMORY_MARGIN.leastMiB)
+export const sharedCapMiB = ({ leftMiB, needed, keptMiB, hasChanged }: CapInputs): number => Math.max(
+  leftMiB, Math.min(keptMiB, needed.estimatedMiB, hasChanged ? needed.measuredMiB : Infinity), MEMORY_MARGIN.leastMiB)
 
 export class SharedMemory {
   readonly #node: SharedMemoryOptions
   readonly #queue = new PQueue({ concurrency: 1 })
-  readonly #peaks = new MemoryPeaks()
+  readonly #meter = new MemoryMeter()
   /** 0 while the group has no cap. */
   #capMiB = 0
   /** What the guests with a limit had when this process last set the cap. */
   #limitedMiB: number | undefined
+  #lastInputs: CapInputs | undefined
   #failure = ''
 
   constructor (node: SharedMemoryOptions) { this.#node = node }
@@ -88,16 +94,18 @@ export class SharedMemory {
   /** A replica without a limit waits for the cap, because runc would create a missing group without one. */
   mayStart (vm: Vm): boolean { return !sharesMemory(vm) || this.#capMiB > 0 }
 
-  reportOf (id: string): MemoryReport | undefined { return this.#peaks.get(id) }
+  reportOf (id: string): MemoryReport | undefined { return this.#meter.get(id)?.report }
 
   /** @returns whether a report has changed */
-  measure (): boolean {
+  measure (): boolean { return this.#meter.measure(this.#measuredReplicas(), this.#node.countsPresentUse()) }
+
+  #measuredReplicas (): readonly MeasuredReplica[] {
     const facts = new Map([...this.#node.workers()].map(({ id, fact }) => [id, fact]))
-    const replicas = this.#node.measures() ? this.#node.vms().filter(sharesMemory) : []
-    return this.#peaks.measure(replicas.flatMap(vm => {
+    const replicas = this.#node.measures() ? this.#node.vms().map(declared).filter(isReplica).filter(sharesMemory) : []
+    return replicas.flatMap(vm => {
       const fact = facts.get(vm.id)
       return fact == null ? [] : { vm, fact, directory: this.#directoryOf(vm.id) }
-    }))
+    })
   }
 
   /** Bring the cap up to date. A failure is not thrown, but reported by `problems`. */
@@ -134,14 +142,17 @@ export class SharedMemory {
     }
     this.#capMiB = capMiB
     this.#limitedMiB = limited
+    this.#lastInputs = inputs
   }
 
   #capInputs (group: string, vms: readonly Vm[], limited: number): CapInputs {
     const presentMiB = Math.floor(memoryLimitOf(group) / MIB)
+    const leftMiB = this.#node.offeredMiB() - limited
+    const needed = vms.filter(isGuest).filter(shouldRun).filter(sharesMemory)
+      .map(vm => memoryOf(vm, { run: vm.run, memory: this.reportOf(vm.id) })).reduce(addMemory, NO_MEMORY)
+    const last = this.#lastInputs ?? { leftMiB, needed }
     return {
-      leftMiB: this.#node.offeredMiB() - limited,
-      needed: vms.filter(isGuest).filter(shouldRun).filter(sharesMemory)
-        .map(vm => memoryOf(vm, { run: vm.run, memory: this.reportOf(vm.id) })).reduce(addMemory, NO_MEMORY),
+      leftMiB, needed, hasChanged: last.leftMiB !== leftMiB || last.needed.estimatedMiB !== needed.estimatedMiB,
       keptMiB: presentMiB && presentMiB + (this.#limitedMiB ?? limited) - limited
     }
   }

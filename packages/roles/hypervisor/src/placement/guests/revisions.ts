@@ -183,17 +183,24 @@ function reviseReplica (vm: Vm, fact: GuestFact | undefined, { isDraining }: Hos
     : null
 }
 
+const REFUSAL_LENGTH_MAX = 500
+
 /** Record why a replica gets no node, because the deployer can only read that from the log. */
 function noteRefusal (vm: Vm, explain: () => string): Revision | null {
   if (vm.type !== 'replica') return null
-  const problem = `no node can run it: ${explain()}`.slice(0, 500)
+  const problem = `no node can run it: ${explain()}`.slice(0, REFUSAL_LENGTH_MAX)
   return isSameRefusal(problem, vm.problem) ? null : { type: 'note', change: { problem }, reason: problem }
 }
 
-const withoutNumbers = (text: string): string => text.replace(/[\d.]+/g, '').slice(0, 300)
+const withoutNumbers = (text: string): string => text.replace(/; largest: [^)]*|;[ a-z:]*$|[\d.]+/g, '').slice(0, 300)
 
 /** Compare two reasons without their numbers. Free space changes all the time, and must not cause a write each time. */
-export const isSameRefusal = (one: string, other: string): boolean => withoutNumbers(one) === withoutNumbers(other)
+export function isSameRefusal (one: string, other: string): boolean {
+  const [first, second] = [withoutNumbers(one), withoutNumbers(other)]
+  // Where a long reason was cut off depends on its numbers too.
+  const areCut = Math.min(one.length, other.length) >= REFUSAL_LENGTH_MAX
+  return areCut ? first.startsWith(second) || second.startsWith(first) : first === second
+}
 
 type View = Pick<PlacementView, 'vms' | 'hosts' | 'rows' | 'members'>
 

@@ -31,7 +31,7 @@ import { CPU_LOAD_MAX, cpuLoadWith, diskMiB, freeDisk, type NodeCapacity, sizeTe
 
 /** Check the state, tags, driver, features, memory, CPUs and storage of a node. */
 export function refusalsOf (vm: Declared, memory: Memory, capacity: NodeCapacity): readonly string[] {
-  const { host: { reachable, isDraining, offer }, freeMemory } = capacity
+  const { host: { reachable, isDraining, offer } } = capacity
   if (isPinned(vm) && vm.hint !== capacity.host.id) return ['this replica of a global service is for another node']
   if (!reachable) return ['it is unreachable']
   if (offer === null) return ['it has not reported yet']
@@ -42,7 +42,7 @@ export function refusalsOf (vm: Declared, memory: Memory, capacity: NodeCapacity
   if (!offer.drivers.includes(vm.driver))
     refusals.push(`it cannot run ${vm.driver}: ${offer.problems[vm.driver] ?? 'it has no such driver'}`)
   refusals.push(...[machineRefusals, runRefusals, backupRefusals].flatMap(check => check(vm, capacity.host)))
-  refusals.push(...memoryRefusals(vm, memory, freeMemory, offer))
+  refusals.push(...memoryRefusals(vm, memory, capacity))
   if (cpuLoadWith(vm, capacity) > CPU_LOAD_MAX) refusals.push(`its ${offer.cpus} CPUs have too many guests`)
   if (offer.storages[vm.storage] === undefined) {
     const problem = offer.problems[storageProblemKey(vm.storage)]

@@ -1,12 +1,13 @@
 /** Applies the count of memory in `@hivemind/contracts` to guests and nodes, and explains its refusals. Pure. */
 import { fitsMemory, type Memory, memoryOf, memoryToEnter } from '@hivemind/contracts'
-import { factName, type HypervisorFact } from '../../shared/facts.ts'
+import { factName } from '../../shared/facts.ts'
 import { declared, type Vm } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 import { type NodeCapacity, type Score, sizeText } from './scoring.ts'
 
 /** More than free resources and the spreading of a few replicas can give, and less than a hint. */
 const PENALTY = 400
+const LARGEST_SHOWN = 3
 
 /** A guest that moves takes the report of its present node along. */
 export const neededMemory = (vm: Vm, hosts: PlacementView['hosts']): Memory =>
@@ -15,20 +16,26 @@ export const neededMemory = (vm: Vm, hosts: PlacementView['hosts']): Memory =>
 export const memoryToPlace = (vm: Vm, hosts: PlacementView['hosts']): Memory =>
   memoryToEnter(neededMemory(vm, hosts), vm.replica)
 
+function largestText ({ countedMiB }: NodeCapacity): string {
+  const largest = [...countedMiB].sort(([, one], [, other]) => other - one).slice(0, LARGEST_SHOWN)
+  return largest.length === 0 ? '' : `; largest: ${largest.map(([name, mib]) => `${name} ${sizeText(mib)}`).join(', ')}`
+}
+
 /** The numbers are those of the measured count, which is the estimated one on a node that measures nothing. */
-export function memoryRefusals (vm: Vm, needed: Memory, free: Memory, offer: HypervisorFact | null): readonly string[] {
+export function memoryRefusals (vm: Vm, needed: Memory, capacity: NodeCapacity): readonly string[] {
+  const { freeMemory: free, host: { offer } } = capacity
   if (fitsMemory(needed, free, vm.replica?.isFailover)) return []
   const lack = `${sizeText(Math.max(0, free.measuredMiB))} of memory are free, ${sizeText(needed.measuredMiB)} needed`
   if (offer?.reservedMiB === undefined) return [lack]
   const starting = free.settledMiB > free.measuredMiB ? ' until all are measured' : ''
   return [
     `${lack} (guests count as ${sizeText(offer.memoryMiB - free.measuredMiB)}${starting}, and the hypervisor's ` +
-    `setting reservedMiB keeps ${sizeText(offer.reservedMiB)})`
+    `setting reservedMiB keeps ${sizeText(offer.reservedMiB)}${largestText(capacity)})`
   ]
 }
 
 /** A node that has enough memory only by the estimates is the last choice. */
 export function withMeasuredUse (given: Score, needed: Memory, { freeMemory }: NodeCapacity): Score {
   if (freeMemory.measuredMiB >= needed.measuredMiB) return given
-  return { score: given.score - PENALTY, reasons: ['its replicas have used most of its memory', ...given.reasons] }
+  return { score: given.score - PENALTY, reasons: ['its replicas use most of its memory', ...given.reasons] }
 }

@@ -12,7 +12,7 @@ import type { Image } from '../../shared/image.ts'
 import { type Declared, declared, hasNode, isJob, isReplica, type PublishedVm, type Vm } from '../../shared/vm.ts'
 import { SHARED_DISK_REPLICAS_MAX } from '../../shared/volume.ts'
 import { withRealSize } from '../cluster/nodes.ts'
-import { isReplaceable } from '../cluster/replicas.ts'
+import { isReplaceable, isService } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { Connectivity } from './connectivity.ts'
 import { architectureRefusals, canUseImage, groupRefusals, networkRefusals, refusalsOf } from './feasibility.ts'
@@ -52,6 +52,9 @@ interface Allocation {
   readonly tags: Map<string, number>
   /** By service: the memory that a running replica frees for its successor (see `stopsFirst`). */
   readonly handedOver: Map<string, Memory>
+  /** The replicas that run, without jobs. */
+  readonly running: Array<{ readonly vm: Vm, readonly memory: Memory }>
+  readonly countedMiB: Map<string, number>
   /** Guests with published ports. */
   readonly publishing: Declared[]
 }
@@ -79,6 +82,15 @@ function spreadTags (vm: Vm): readonly string[] {
 
 /** Whether a replica stops before its successor starts, so that the node needs memory for only one of them. */
 const stopsFirst = (vm: Vm): boolean => isReplica(vm) && !isJob(vm) && !vm.replica.concurrent && !isReplaceable(vm)
+
+/** The memory that the predecessors of a new replica give up before it starts. */
+function freedFor (vm: Vm, { handedOver, running }: Allocation): Memory {
+  if (vm.run !== 0) return NO_MEMORY
+  if (stopsFirst(vm)) return handedOver.get(serviceOf(vm)) ?? NO_MEMORY
+  if (vm.replica?.stopsFirst !== true) return NO_MEMORY
+  return running.filter(old => serviceOf(old.vm) === serviceOf(vm) && old.vm.replica?.revision !== vm.replica?.revision)
+    .map(({ memory }) => memory).reduce(addMemory, NO_MEMORY)
+}
 
 /** The part of a replica's disk that is already reserved: as an open disk, or for others that arrive with it. */
 function sharedMiB (vm: Vm, { joining, openPlaces }: Allocation): number {
@@ -144,7 +156,7 @@ export class ClusterCapacity {
     if (known !== undefined) return known
     const used = {
       memory: NO_MEMORY, cpus: 0, guests: 0, leaving: 0, reservedMiB: new Map(), tags: new Map(), publishing: [],
-      handedOver: new Map(), joining: new Map(), openPlaces: new Map()
+      handedOver: new Map(), joining: new Map(), openPlaces: new Map(), running: [], countedMiB: new Map()
     }
     this.#used.set(node, used)
     return used
@@ -175,6 +187,9 @@ export class ClusterCapacity {
     const memory = neededMemory(vm, this.#hosts)
     used.memory = addMemory(used.memory, memory)
     used.cpus += cpusOf(vm)
+    const name = isReplica(guest) ? serviceOf(guest) : guest.name
+    used.countedMiB.set(name, (used.countedMiB.get(name) ?? 0) + memory.measuredMiB)
+    if (isReplica(vm) && isService(vm)) used.running.push({ vm, memory })
     if (stopsFirst(vm)) used.handedOver.set(serviceOf(vm), memory)
   }
 
@@ -197,12 +212,12 @@ export class ClusterCapacity {
 
   #capacityOf (host: Host, vm: Declared): NodeCapacity {
     const used = this.#of(host.id)
-    const { memory, cpus, guests, tags, handedOver } = used
+    const { memory, cpus, guests, tags, countedMiB } = used
     const ownMiB = sharedMiB(vm, used)
     const reservedMiB = ownMiB === 0
       ? used.reservedMiB
       : new Map(used.reservedMiB).set(vm.storage, (used.reservedMiB.get(vm.storage) ?? 0) - ownMiB)
-    const freed = stopsFirst(vm) && vm.run === 0 ? handedOver.get(serviceOf(vm)) ?? NO_MEMORY : NO_MEMORY
+    const freed = freedFor(vm, used)
     const { offer } = host
     const freeMemory = subtractMemory(addMemory(fixedMemory(offer?.memoryMiB ?? 0), freed), memory)
     let related = { share: 0, count: 0, tag: '' }
@@ -212,7 +227,7 @@ export class ClusterCapacity {
       if (share > related.share) related = { share, count, tag }
     }
     return {
-      host, guests, related, reservedMiB,
+      host, guests, related, reservedMiB, countedMiB,
       freeMemory, freeMemoryMiB: largestFitMiB(freeMemory), cpuLoad: cpus / Math.max(1, offer?.cpus ?? 1),
       hasImage: offer?.images.includes(this.#images.get(vm.image)?.sha256 ?? '') === true
     }

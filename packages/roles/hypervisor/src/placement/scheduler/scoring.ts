@@ -19,6 +19,8 @@ export interface NodeCapacity {
   readonly freeMemoryMiB: number
   /** What is free in each count of the replicas without a limit. */
   readonly freeMemory: Memory
+  /** What the guests there count as, by `APPLICATION/SERVICE` or by their own name. */
+  readonly countedMiB: ReadonlyMap<string, number>
   /** CPUs that guests have been promised, for each CPU of the node. */
   readonly cpuLoad: number
   /** Guests on the node. */

@@ -1,8 +1,8 @@
-/** The cap of shared memory, the peaks of replicas, and the steps in which disks grow, as tables. */
+/** The cap of shared memory, the measured use of replicas, and the steps in which disks grow, as tables. */
 import { memoryOf, NO_MEMORY } from '@hivemind/contracts'
 import t from 'tap'
-import { promisedCapMiB } from '../../../src/compat.ts'
-import { nextPeaks, type Peaks, reportOf } from '../../../src/hypervisor/controllers/memory-peaks.ts'
+import { promisedCapMiB, withStoredPeaks } from '../../../src/compat.ts'
+import { firstUse, nextUse, reportOf } from '../../../src/hypervisor/controllers/memory-meter.ts'
 import { fittingReserveMiB } from '../../../src/hypervisor/controllers/offer.ts'
 import { limitedMiB, sharedCapMiB } from '../../../src/hypervisor/controllers/shared-memory.ts'
 import { floorMiB } from '../../../src/hypervisor/os/storages.ts'
@@ -36,8 +36,18 @@ const CAPS: ReadonlyArray<readonly [string, left: number, kept: number, estimate
   ]
 for (const [title, leftMiB, keptMiB, estimatedMiB, measuredMiB, capMiB] of CAPS) {
   const needed = { ...NO_MEMORY, estimatedMiB, measuredMiB }
-  t.test(title, async t => t.equal(sharedCapMiB({ leftMiB, keptMiB, needed }), capMiB))
+  t.test(title, async t => t.equal(sharedCapMiB({ leftMiB, keptMiB, needed, hasChanged: true }), capMiB))
 }
+
+t.test('neither a quiet moment nor the end of the stored peaks lowers a cap that reaches into the reserve', async t => {
+  const needed = { ...NO_MEMORY, estimatedMiB: 3_840, measuredMiB: 200 }
+  t.equal(sharedCapMiB({ leftMiB: 100, keptMiB: 700, needed, hasChanged: false }), 700)
+})
+
+t.test('until the upgrade is finished, the peak that release 0.1.6 has stored is reported', async t => {
+  t.strictSame(withStoredPeaks({ peakMiB: 8, usedMiB: 8, isSettled: true }, { presentMiB: 12, previousMiB: 92 }),
+    { peakMiB: 92, isSettled: true })
+})
 
 t.test('until the upgrade is finished, an overbooked node still gives the estimates', async t => {
   t.same([700, -50].map(leftMiB => promisedCapMiB(leftMiB, memoryOf(WEB))), [700, 128])
@@ -49,28 +59,31 @@ t.test('the default reserve grows with the node, up to 1 GiB', async t => {
 
 const [SECOND, HOUR] = [1_000, 3_600_000]
 const RUNNING = { state: 'running', since: 0 } as const
-type Reading = readonly [atMs: number, usedMiB: number, fact?: Partial<GuestFact>]
+const AGAIN = { allRestarts: 1 } as const
+type Reading = readonly [atMs: number, mib: number | null, fact?: Partial<GuestFact>]
+type Report = readonly [countedMiB: number, usedMiB: number, isSettled: boolean]
 
-const PEAKS: ReadonlyArray<readonly [string, inheritedMiB: number, readonly Reading[], number, isSettled: boolean]> = [
-  ['a young program has not settled', 0, [[0, 1], [19 * SECOND, 9]], 12, false],
-  ['the peak outlasts the use', 0, [[0, 90], [20 * SECOND, 9]], 92, true],
-  ['a health check without a result keeps it from settling', 0, [[0, 9], [HOUR, 9, { health: 'starting' }]], 12, false],
-  ['a restart keeps the peak, and must settle again', 0, [[0, 90], [HOUR, 1, { since: HOUR }]], 92, false],
-  ['a program that has crashed has not settled', 0, [[0, 90], [HOUR, 0, { state: 'restarting' }]], 92, false],
-  ['a peak lasts for a whole day', 0, [[0, 9], [23 * HOUR, 90], [24 * HOUR, 9], [47 * HOUR, 9]], 92, true],
-  ['a peak ends after two days', 0, [[0, 90], [24 * HOUR, 9], [48 * HOUR, 9]], 12, true],
-  ['a kill for memory forgets the peak', 200, [[0, 900], [HOUR, 9, { memoryKills: 1 }]], 12, false],
-  ['a replacement reports the peak of its predecessor', 200, [[0, 9], [HOUR - 1, 9]], 200, true],
-  ['after an hour it reports its own', 200, [[0, 9], [HOUR, 9]], 12, true]
+const USES: ReadonlyArray<readonly [string, expectedMiB: number, readonly Reading[], Report]> = [
+  ['a young program has not settled', 0, [[0, 1], [19 * SECOND, 9]], [12, 12, false]],
+  ['a spike is forgotten at once', 0, [[0, 250], [20 * SECOND, 9]], [12, 12, true]],
+  ['a slight fall causes no report', 0, [[0, 200], [HOUR, 190]], [200, 200, true]],
+  ['a health check without a result keeps it from settling', 0, [[HOUR, 9, { health: 'starting' }]], [12, 12, false]],
+  ['a program that has crashed keeps its last use', 0, [[HOUR, 90], [2 * HOUR, null]], [92, 92, false]],
+  ['after a restart it counts as its last use', 0, [[HOUR, 90], [2 * HOUR, 1, AGAIN]], [92, 4, false]],
+  ['that ends after three minutes', 0, [[0, 90], [HOUR, 1, AGAIN], [HOUR + 180 * SECOND, 1, AGAIN]], [4, 4, true]],
+  ['a kill for memory voids it', 200, [[0, 900], [SECOND, 9, { ...AGAIN, memoryKills: 1 }]], [12, 12, false]],
+  ['a replacement counts as its predecessor', 200, [[179 * SECOND, 9]], [200, 12, true]],
+  ['after three minutes it counts as itself', 200, [[180 * SECOND, 9]], [12, 12, true]]
 ]
-for (const [title, inheritedMiB, readings, peakMiB, isSettled] of PEAKS) {
+for (const [title, expectedMiB, readings, [peakMiB, usedMiB, isSettled]] of USES) {
   t.test(title, async t => {
-    let known: Peaks | null = null
-    const reports = readings.map(([atMs, usedMiB, more]) => {
-      known = nextPeaks(known, usedMiB, { ...RUNNING, ...more }, atMs)
-      return reportOf(known, inheritedMiB, { ...RUNNING, ...more }, atMs)
+    let use = firstUse(RUNNING, expectedMiB)
+    const reports = readings.map(([now, mib, more]) => {
+      const reading = { fact: { ...RUNNING, ...more }, mib, now }
+      use = nextUse(use, reading)
+      return reportOf(use, reading)
     })
-    t.strictSame(reports.at(-1), { peakMiB, isSettled })
+    t.strictSame(reports.at(-1), { peakMiB, usedMiB, isSettled })
   })
 }
 

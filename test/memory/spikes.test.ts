@@ -1,0 +1,81 @@
+/**
+ * Goal: a spike of memory that is over holds up no work. Method: a real agent, whose reserve leaves its guests what a
+ * server of 1 GB does, and then one of 2 GB. The services hold fixed amounts of memory.
+ *
+ * Roles: backup, deployer, hypervisor.
+ */
+import t from 'tap'
+import { importTools } from '../guests/own-disk.ts'
+import { appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { expectOk, run, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { holding, offering, SmallServer, shellService } from './small-server.ts'
+
+const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const server = new SmallServer(cleanup)
+t.teardown(() => cleanup.run())
+
+const GUESTS_MIB = { oneGigabyte: 328, twoGigabytes: 1_168 } as const
+
+const shop = (version: number, web: object = {}): object => ({
+  services: {
+    db: shellService(holding(20), { volumes: ['data:/data'] }),
+    web: shellService(holding(100), { environment: { VERSION: version }, ...web }),
+    report: shellService('true', { 'x-hivemind': { schedule: '0 3 1 1 *' } })
+  },
+  volumes: { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } }
+})
+
+const facts = async (): Promise<string> => await server.type('role facts hypervisor -o json')
+const largestMiB = async (): Promise<number> =>
+  Math.max(...[...(await facts()).matchAll(/"peakMiB": ?(\d+)/g)].map(([, mib]) => Number(mib)))
+
+async function spike (mib: number): Promise<void> {
+  await server.inside('shop', 'web', `(${holding(mib)} & echo $! > /spike) > /dev/null 2>&1`)
+  await until('a report of the spike', async () => await largestMiB() > mib, 60_000)
+  await server.inside('shop', 'web', 'kill $(cat /spike)')
+  await until('a report of its end', async () => await largestMiB() < mib, 60_000)
+}
+
+async function runJobs (): Promise<string> {
+  await server.type('app trigger shop report')
+  const words = ['app', 'run', 'shop', 'web', '--data-dir', server.living.dataDir, '--', 'sh', '-c', 'echo ran']
+  return expectOk(await run(words)).stdout.trim()
+}
+
+t.before(async () => {
+  await server.fleet.init('a')
+  await server.type(`role enable hypervisor --set ${offering(GUESTS_MIB.oneGigabyte)}`)
+  await importTools(server)
+  expectOk(await server.deploy('shop', shop(1)))
+})
+
+t.test('after a spike on 1 GB, jobs run, and the site is updated with stop-first', async t => {
+  await spike(150)
+  t.equal(await runJobs(), 'ran')
+  const refused = await server.deploy('shop', shop(2))
+  t.match(refused.stdout, /update_config.order: stop-first.*largest: shop\/web 1\d\d.0 MiB, shop\/db/)
+  const { rollout } = await server.deploy('shop', shop(2, { deploy: { update_config: { order: 'stop-first' } } }))
+  t.equal(rollout.outcome, 'serving')
+})
+
+t.test('after a spike among nine containers on 2 GB, an update, jobs and a refresh work', async t => {
+  await server.type(`role update hypervisor --set ${offering(GUESTS_MIB.twoGigabytes)}`)
+  expectOk(await server.deploy('shop', shop(2)))
+  expectOk(await server.deploy('others', { services: { web: shellService(holding(64), { scale: 5 }) } }))
+  await server.enableBackups()
+  await server.type('app backup shop')
+  await server.type('app restore shop --as staging --wait 3m')
+  await spike(250)
+  t.equal((await server.deploy('shop', shop(3))).rollout.outcome, 'serving')
+  t.equal(await runJobs(), 'ran')
+  await t.resolves(server.type('app restore shop --as staging --replace --yes --wait 3m'))
+})
