@@ -11,7 +11,8 @@ import {
 } from '../../packages/roles/hypervisor/src/hypervisor/networks/watch/problems.ts'
 import {
   conversionProblem, deletedDiskProblem, driverProblems, forwardingProblem, fullStorageProblems, growthProblem,
-  hypervisorProblems, impairedGuestProblem, memoryKillProblem, networkProblem, oversizedDiskProblem, refusedPortProblem,
+  hypervisorProblems, impairedGuestProblem, memoryKillProblem, memoryPressureProblem,
+  networkProblem, oversizedDiskProblem, refusedPortProblem,
   sharedMemoryProblem, unconfinedGuestProblem, unconfirmedVolumeProblem, unusableRuncProblem, unusedDirectoryProblem
 } from '../../packages/roles/hypervisor/src/hypervisor/problems.ts'
 import { fenceFails, fenceUnconfirmed } from '../../packages/roles/hypervisor/src/placement/fencing/policy.ts'
@@ -62,12 +63,13 @@ const ON_NODES = casesOf('hypervisor', [
   {
     raises: [
       'storage-full', 'growth-fails', 'conversion-fails', 'shared-memory-fails', 'forwarding-unfiltered',
-      'network-fails'
+      'network-fails', 'memory-pressure'
     ],
     async compute (site) {
       const volume = await vmOf(site, 'volume.ledger') as Volume
       return [
         ...fullStorageProblems(['local'], 'a'),
+        memoryPressureProblem({ node: 'a', capMiB: 512, consumers: [], suspect: undefined }),
         growthProblem(volume, 'b', 'EIO'), conversionProblem(volume, 'b', 'EIO'),
         sharedMemoryProblem('a', 'EROFS'), forwardingProblem('a'), networkProblem('lan', 'a', 'dnsmasq has ended')
       ]

@@ -103,7 +103,7 @@ export class Hypervisor {
     directory: () => this.#guestsDirectory, offeredMiB: () => offeredMiB(this.#context.config),
     measures: () => this.#context.view.measuresMemory === true,
     countsPresentUse: () => this.#context.view.countsPresentMemory === true,
-    vms: () => this.#vms, workers: () => this.#guests?.all ?? []
+    vms: () => this.#vms, workers: () => this.#guests?.all ?? [], warn: message => this.#context.log('warn', message)
   })
   readonly #containerWatch = new ContainerWatch()
   readonly #confinement = new Confinement(message => this.#context.log('warn', message))
@@ -210,9 +210,14 @@ export class Hypervisor {
   }
 
   async pruneLogs (): Promise<void> { if (this.#guests !== null) await this.logs.prune() }
-  async adjustMemory (): Promise<void> { if (this.#guests !== null) await this.#memory.adjust() }
   async watchNetworks (): Promise<void> { if (this.#guests !== null) await this.#networks.watch.round() }
   async retryNetworks (): Promise<void> { await this.#networks.retry() }
+
+  async adjustMemory (): Promise<void> {
+    if (this.#guests === null) return
+    await this.#memory.adjust()
+    this.#memory.watchPressure()
+  }
 
   measure (): void {
     if (this.#guests === null) return

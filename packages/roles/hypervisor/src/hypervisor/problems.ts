@@ -6,6 +6,7 @@ import { isStandby, type Replica, type Vm, type Volume } from '../shared/vm.ts'
 import { resourceNameOf } from '../shared/volume.ts'
 import type { DeletedFile, Doubt, GuestStatus } from './problem-types/guests.ts'
 import { problem } from './problem-types/index.ts'
+import type { MemoryShortage, Suspect } from './problem-types/node.ts'
 
 /** @param storages - the problem of each unusable storage, by name */
 export const hypervisorProblems = (
@@ -28,8 +29,12 @@ export const fullStorageProblems = (names: readonly string[], node: string): rea
   names.map(name => problem('storage-full', `storage/${name}`, { name, node }))
 
 /** @param sharedMiB - what the node's replicas without a limit have together */
-export const memoryKillProblem = (vm: Replica, node: string, kills: number, sharedMiB: number): Problem =>
-  problem('out-of-memory', `vm/${vm.name}`, { vm, node, kills, sharedMiB })
+export const memoryKillProblem = (
+  vm: Replica, node: string, kills: number, sharedMiB: number, suspect?: Suspect
+): Problem => problem('out-of-memory', `vm/${vm.name}`, { vm, node, kills, sharedMiB, suspect })
+
+export const memoryPressureProblem = (shortage: MemoryShortage): Problem =>
+  problem('memory-pressure', `node/${shortage.node}`, shortage)
 
 export const impairedGuestProblem = (vm: Vm, node: string, why: string): Problem =>
   problem('guest-impaired', `vm/${vm.name}`, { vm, node, why })

@@ -1,6 +1,6 @@
 /**
  * Caps the control group of the replicas without a memory limit at what the node has beyond its reserve and its other
- * guests. When these replicas need more, the kernel kills the largest process among them, and none outside.
+ * guests. When these replicas need more, one of them is killed (`memory-pressure.ts`), and no process outside.
  */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -12,11 +12,12 @@ import type { GuestFact } from '../../shared/facts.ts'
 import { declared, isGuest, isReplica, type Vm } from '../../shared/vm.ts'
 import { cgroupOf, guestIdOf, sharedCgroupOf } from '../drivers/container/cgroup-paths.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
-import { countRecentKills, recordKill } from '../guests/incidents.ts'
-import { cgroupUsage, groupsBelow, limitMemory, memoryLimitOf, processesOf, removeGroup } from '../os/cgroups.ts'
+import { countRecentKills, recordedSuspect, recordKill } from '../guests/incidents.ts'
+import { cgroupUsage, groupsBelow, killProcesses, limitMemory, memoryLimitOf, removeGroup } from '../os/cgroups.ts'
 import { MIB } from '../os/files.ts'
-import { memoryKillProblem, sharedMemoryProblem } from '../problems.ts'
+import { memoryKillProblem, memoryPressureProblem, sharedMemoryProblem } from '../problems.ts'
 import { type MeasuredReplica, MemoryMeter } from './memory-meter.ts'
+import { PressureWatch, suspectAmong } from './memory-pressure.ts'
 
 /** The cap also follows guests that end, and is restored if systemd has removed the group while it was empty. */
 export const ADJUST_MS = 1_000
@@ -41,6 +42,7 @@ export interface SharedMemoryOptions {
   /** The guests that the log puts on the node. */
   readonly vms: () => readonly Vm[]
   readonly workers: () => Iterable<Pick<GuestWorker, 'id' | 'fact' | 'startedWith'>>
+  readonly warn: (message: string) => void
 }
 
 const sharesMemory = ({ replica }: Vm): boolean => replica?.sharesMemory === true
@@ -82,6 +84,7 @@ export class SharedMemory {
   readonly #node: SharedMemoryOptions
   readonly #queue = new PQueue({ concurrency: 1 })
   readonly #meter = new MemoryMeter()
+  readonly #pressure = new PressureWatch(this.#meter)
   /** 0 while the group has no cap. */
   #capMiB = 0
   /** What the guests with a limit had when this process last set the cap. */
@@ -101,7 +104,7 @@ export class SharedMemory {
 
   #measuredReplicas (): readonly MeasuredReplica[] {
     const facts = new Map([...this.#node.workers()].map(({ id, fact }) => [id, fact]))
-    const replicas = this.#node.measures() ? this.#node.vms().map(declared).filter(isReplica).filter(sharesMemory) : []
+    const replicas = this.#node.measures() ? this.#node.vms().filter(isReplica).filter(sharesMemory) : []
     return replicas.flatMap(vm => {
       const fact = facts.get(vm.id)
       return fact == null ? [] : { vm, fact, directory: this.#directoryOf(vm.id) }
@@ -114,12 +117,26 @@ export class SharedMemory {
       .then(() => '', (error: Error) => error.message)
   }
 
+  watchPressure (): void {
+    if (!this.#node.countsPresentUse()) return
+    const killed = this.#pressure.round(sharedCgroupOf(this.#node.directory()), this.#capMiB, this.#measuredReplicas())
+    if (killed === undefined) return
+    this.#node.warn(`the services without mem_limit stall for lack of memory, so a replica of ${killed.application}/` +
+      `${killed.service} was killed, which had grown by ${killed.grownMiB} MiB`)
+  }
+
   problems (node: string): readonly Problem[] {
     const kills = this.#node.vms().filter(isReplica).flatMap(vm => {
-      const count = countRecentKills(this.#directoryOf(vm.id))
-      return count === 0 ? [] : memoryKillProblem(vm, node, count, this.#capMiB)
+      const directory = this.#directoryOf(vm.id)
+      const count = countRecentKills(directory)
+      return count === 0 ? [] : memoryKillProblem(vm, node, count, this.#capMiB, recordedSuspect(directory))
     })
-    return this.#failure === '' ? kills : [...kills, sharedMemoryProblem(node, this.#failure)]
+    const { consumers } = this.#pressure
+    const shortage = { node, consumers, capMiB: this.#capMiB, suspect: suspectAmong(consumers) }
+    return [
+      ...kills, ...consumers.length === 0 ? [] : [memoryPressureProblem(shortage)],
+      ...this.#failure === '' ? [] : [sharedMemoryProblem(node, this.#failure)]
+    ]
   }
 
   #directoryOf (id: string): string { return join(this.#node.directory(), id) }
@@ -173,6 +190,6 @@ export class SharedMemory {
     const place = vms.map(vm => ({ vm: declared(vm), directory: this.#directoryOf(vm.id) }))
       .find(one => cgroupOf(one) === largest)
     if (place !== undefined) recordKill(place)
-    for (const pid of processesOf(largest)) try { process.kill(pid, 'SIGKILL') } catch {} // The process may have ended.
+    killProcesses(largest)
   }
 }

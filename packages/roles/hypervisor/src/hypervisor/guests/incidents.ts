@@ -12,11 +12,14 @@ import { countKills, identityOf } from '../os/cgroups.ts'
 import { unlessFull } from '../os/files.ts'
 import { jsonReader } from '../os/polled-files.ts'
 import type { GuestPlace } from '../own-driver.ts'
+import type { Suspect } from '../problem-types/node.ts'
 
 type Place = Pick<GuestPlace, 'vm' | 'directory'>
 
 /** How long a kill is reported as a problem. */
 const REPORTED_MS = 3_600_000
+
+const suspect = z.object({ id: z.string(), application: z.string(), service: z.string(), grownMiB: z.int() })
 
 const incidents = z.object({
   starts: z.int().default(0),
@@ -25,7 +28,9 @@ const incidents = z.object({
   killedAt: z.number().default(0),
   /** The control group of the last kill by the kernel, and its count then. */
   group: z.string().default(''),
-  groupKills: z.int().default(0)
+  groupKills: z.int().default(0),
+  /** The likely cause of the last kill. */
+  suspect: suspect.optional()
 })
 type Incidents = z.output<typeof incidents>
 
@@ -45,10 +50,15 @@ export function recordStart ({ vm, directory }: Place): void {
 }
 
 /** Record a kill by the role itself, which the kernel does not count. */
-export function recordKill ({ directory }: Place): void {
+export function recordKill ({ directory }: Pick<Place, 'directory'>): void {
   const known = read(directory)
   write(directory, { ...known, kills: known.kills + 1, killedAt: Date.now() })
 }
+
+export const recordSuspect = (directory: string, suspect: Suspect | undefined): void =>
+  write(directory, { ...read(directory), suspect })
+
+export const recordedSuspect = (directory: string): Suspect | undefined => read(directory).suspect
 
 /**
  * Record the kernel's kills that are new. Call it also between the end of a container and its next start.

@@ -102,6 +102,35 @@ export function thaw (group: string): void {
 export const processesOf = (group: string): readonly number[] =>
   read(group, 'cgroup.procs').split('\n').map(Number).filter(pid => pid > 0)
 
+export function killProcesses (group: string): void {
+  for (const pid of processesOf(group)) try { process.kill(pid, 'SIGKILL') } catch {} // The process may have ended.
+}
+
+const FIRST_VICTIM = '1000\n'
+
+/** Make the kernel kill the processes of a group before larger ones, or undo that; see proc_pid_oom_score_adj(5). */
+export function markAsFirstVictim (group: string, isMarked: boolean): void {
+  for (const pid of processesOf(group)) {
+    const path = `/proc/${pid}/oom_score_adj`
+    if ((readOrEmpty(path) === FIRST_VICTIM) === isMarked) continue
+    try { writeFileSync(path, isMarked ? FIRST_VICTIM : '0') } catch {} // The process may have ended.
+  }
+}
+
+/** Counters of a group with those below it. One that the kernel lacks is NaN. */
+export interface Paging {
+  /** Pages of files that were read again after the kernel had evicted them. */
+  readonly refaults: number
+  /** How often a program has waited for a page of its code, or of another mapped file. */
+  readonly majorFaults: number
+}
+
+export function pagingOf (group: string): Paging {
+  const [stat, prefix] = [read(group, 'memory.stat'), isVersion2() ? '' : 'total_']
+  const counter = (name: string): number => Number(new RegExp(`^${prefix}${name} (\\d+)`, 'm').exec(stat)?.[1])
+  return { refaults: counter('workingset_refault_file'), majorFaults: counter('pgmajfault') }
+}
+
 /** The file by which another process joins the group that counts the memory of a process. */
 export function memberFileOf (pid: number): string {
   const [, group] =

@@ -1,4 +1,5 @@
 /** The types of problems of the guests and volumes on this node. Pure. */
+
 import {
   applicationOfVolume, cancelRestoreCommand, encloseSteps, hasDisks, type ProblemCode, volumeStateOf
 } from '@hivemind/contracts'
@@ -8,6 +9,7 @@ import { restoreAdvice, showCommand, titleOf } from '../../shared/advice.ts'
 import { isVolume, markName, type Replica, type Vm, type Volume } from '../../shared/vm.ts'
 import { volumeNameOf } from '../../shared/volume.ts'
 import { MIB } from '../os/files.ts'
+import { type Suspect, serviceOf } from './node.ts'
 
 export interface GuestStatus {
   readonly name: string
@@ -22,6 +24,12 @@ export interface GuestStatus {
 export interface OnNode<Guest = Vm> { readonly vm: Guest, readonly node: string }
 export interface Fault<Guest = Vm> extends OnNode<Guest> { readonly why: string }
 export type DeletedFile = Readonly<Record<'title' | 'device' | 'file', string>>
+
+export interface MemoryKill extends OnNode<Replica> {
+  readonly kills: number
+  readonly sharedMiB: number
+  readonly suspect: Suspect | undefined
+}
 
 /** A restore whose backup is damaged never ends by itself. @param name - of the resource that it would replace */
 const restoreRemedy = (vm: Vm, name: string): readonly Step[] => [
@@ -191,17 +199,22 @@ export const guestProblemTypes = {
   'out-of-memory': defineProblem({
     about: ['vm'], severity: 'warning',
     meaning: 'A process of a replica was killed for lack of memory in the last hour.',
-    advice: 'Give the service a higher `mem_limit`.',
-    cause: ({ vm, node, kills, sharedMiB }: OnNode<Replica> & { kills: number, sharedMiB: number }) => {
+    advice: 'Give the service a higher `mem_limit`, or limit the service that is named as the likely cause.',
+    cause: ({ vm, node, kills, sharedMiB, suspect }: MemoryKill) => {
       const { service, application, sharesMemory = false } = vm.replica
       const bound = sharesMemory
         ? `the services without mem_limit share ${formatSize(sharedMiB * MIB)} there`
         : `its limit is ${formatSize(vm.memoryMiB * MIB)}`
+      const blame = suspect &&
+        `; the likely cause is ${serviceOf(suspect)}, which had grown by ${formatSize(suspect.grownMiB * MIB)}`
       return `a process of the service ${service} of ${application} was killed for lack of memory on ${node} in the ` +
-        `last hour${kills > 1 ? ` (${kills} kills in all)` : ''}; ${bound}`
+        `last hour${kills > 1 ? ` (${kills} kills in all)` : ''}; ${bound}${blame ?? ''}`
     },
-    remedy: ({ vm: { replica: { service, sharesMemory = false } } }) => sharesMemory
+    remedy: ({ vm: { id, replica: { service, sharesMemory = false } }, suspect }) => sharesMemory
       ? [
+          ...suspect === undefined || suspect.id === id
+            ? []
+            : [step(`Give ${serviceOf(suspect)} a mem_limit, so that it cannot take the memory of other services.`)],
           step(`Give ${service} a mem_limit in the Compose file, which reserves that much for it, and apply the file ` +
             'again.'),
           step("If no node has that much, add memory or a node, or lower the hypervisor's setting reservedMiB.")

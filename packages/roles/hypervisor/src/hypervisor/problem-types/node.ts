@@ -1,8 +1,38 @@
 /** The types of problems of this node's storages, drivers and memory. Pure. */
+
 import { defineProblem, hivemind, step } from '@hivemind/role'
+import { formatSize } from '@hivemind/system'
+import { MIB } from '../os/files.ts'
 import { NEARLY_FULL_PERCENT } from '../os/storages.ts'
 
 export interface Fault { readonly node: string, readonly why: string }
+
+/** The replica that has grown most when shared memory runs out. */
+export interface Suspect extends Readonly<Record<'id' | 'application' | 'service', string>> {
+  readonly grownMiB: number
+}
+
+export interface MemoryShortage {
+  readonly node: string
+  readonly capMiB: number
+  readonly consumers: ReadonlyArray<Suspect & { readonly usedMiB: number }>
+  readonly suspect: Suspect | undefined
+}
+
+const LARGEST_SHOWN = 3
+
+export const serviceOf = ({ application, service }: Suspect): string => `${application}/${service}`
+
+function shortageText ({ node, capMiB, consumers, suspect }: MemoryShortage): string {
+  const largest = [...Map.groupBy(consumers, serviceOf)]
+    .map(([name, replicas]) => ({ name, mib: replicas.reduce((sum, { usedMiB }) => sum + usedMiB, 0) }))
+    .sort((one, other) => other.mib - one.mib).slice(0, LARGEST_SHOWN)
+    .map(({ name, mib }) => `${name} ${formatSize(mib * MIB)}`)
+  const growth = suspect && `; ${serviceOf(suspect)} has grown by ${formatSize(suspect.grownMiB * MIB)}, and is ` +
+    'killed first'
+  return `the services without mem_limit on ${node} use nearly all of their ${formatSize(capMiB * MIB)} of memory ` +
+    `(largest: ${largest.join(', ')})${growth ?? ''}`
+}
 
 export const nodeProblemTypes = {
   'storage-full': defineProblem({
@@ -47,6 +77,20 @@ export const nodeProblemTypes = {
     cause: ({ node, driver, why }: Fault & { driver: string }) =>
       `${node} could not restart its guests with the driver ${driver}: ${why}`,
     remedy: () => [step('Correct that on the node. It checks again every 30 seconds.')]
+  }),
+
+  'memory-pressure': defineProblem({
+    about: ['node'], severity: 'warning',
+    meaning: 'The services without `mem_limit` use more than 85 % of the memory that they share.',
+    advice: 'Restart or limit [the service that has grown](../concepts/healing.md#memory-runs-out), or add memory.',
+    cause: shortageText,
+    remedy: ({ suspect }) => [
+      step(suspect === undefined
+        ? 'Stop a service that you can do without.'
+        : `If ${serviceOf(suspect)} leaks, give it a mem_limit and deploy.update_config.order: stop-first in the ` +
+          'Compose file, and apply the file again.'),
+      step("Otherwise add memory or a node, or lower the hypervisor's setting reservedMiB.")
+    ]
   }),
 
   'shared-memory-fails': defineProblem({

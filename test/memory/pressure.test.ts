@@ -1,0 +1,130 @@
+/**
+ * Goal: the service that takes the shared memory is named and killed, and a larger PostgreSQL is not. Method: a real
+ * agent whose guests have 560 MiB, with a site that runs many programs for each request, and so needs the page cache.
+ *
+ * Roles: deployer, hypervisor, nginx.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import t from 'tap'
+import { get } from '../applications/load.ts'
+import { databaseService, importImage, queriesOf, sql } from '../database/engines.ts'
+import { importTools } from '../guests/own-disk.ts'
+import { appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { expectOk, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { holding, offering, SmallServer, shellService } from './small-server.ts'
+
+const skip = appsUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const server = new SmallServer(cleanup)
+t.teardown(() => cleanup.run())
+
+const CAP_MIB = 560
+const PATIENCE_MS = 180_000
+
+/** The copies are on the replica's own disk, so that their pages count in its control group. */
+const SITE = `mkdir /cgi-bin; for i in $(seq 40); do cp /bin/busybox /busybox$i; done
+cat > /cgi-bin/page << 'END'
+#!/bin/sh
+for one in /busybox*; do $one true; done
+printf 'Content-Type: text/plain\\r\\n\\r\\nserved'
+END
+chmod +x /cgi-bin/page; sync -f /busybox1; httpd -f -h /`
+
+/** The first health check fills 310 MiB of buffers, so PostgreSQL has its size when it settles. */
+const FILL = 'CREATE UNLOGGED TABLE IF NOT EXISTS pages (body text) WITH (fillfactor = 10); INSERT INTO pages ' +
+  "SELECT repeat('x', 700) FROM generate_series(1, 40000) WHERE NOT EXISTS (SELECT FROM pages)"
+const DATABASE = {
+  ...databaseService('postgres'),
+  command: ['postgres', '-c', 'shared_buffers=340MB'],
+  healthcheck: { test: sql('postgres', FILL, '127.0.0.1'), interval: '30s', timeout: '2m', start_period: '3m' }
+}
+
+const inBackground = async (app: string, script: string): Promise<string> =>
+  await server.inside(app, 'web', `(${script}) > /dev/null 2>&1 &`)
+
+async function harmTo (app: string): Promise<number> {
+  return (await server.status(app)).replicas.reduce((sum, { restarts, memoryKills }) => sum + restarts + memoryKills, 0)
+}
+
+/** Wait until all four replicas have settled. @returns what they use together */
+const settledMiB = async (): Promise<number> => await until('the replicas to settle', async () => {
+  const facts = await server.type('role facts hypervisor -o json')
+  return facts.match(/"isSettled": ?true/g)?.length === 4 &&
+    [...facts.matchAll(/"usedMiB": ?(\d+),\s*"isSettled/g)].reduce((sum, [, mib]) => sum + Number(mib), 0)
+}, PATIENCE_MS)
+
+const causeOf = async (type: string, pattern: RegExp): Promise<string> => await until(`${type} with ${pattern}`,
+  async () => (await server.problemsOf(type)).find(({ cause }) => pattern.test(cause))?.cause, PATIENCE_MS)
+
+/** Visit the site during some work. @returns for how long it has failed, or taken over five seconds to answer */
+async function outageMsDuring (work: Promise<unknown>): Promise<number> {
+  const ended = work.then(() => true)
+  let outageMs = 0
+  for (let isOver = false; !isOver;) {
+    const beganMs = performance.now()
+    const answer = await get(server.network.ip('a'), 'site.test', '/cgi-bin/page').catch(() => undefined)
+    isOver = await Promise.race([ended, delay(200, false)])
+    const tookMs = performance.now() - beganMs
+    if (answer?.status !== 200 || tookMs > 5_000) outageMs += tookMs
+  }
+  return outageMs
+}
+
+/** The log must take entries all the while. */
+async function awaitRestart (app: string): Promise<void> {
+  const endMs = performance.now() + PATIENCE_MS
+  for (let write = 0; (await server.status(app)).replicas[0]?.restarts === 0; write++) {
+    if (performance.now() > endMs) throw new Error(`${app} was not killed`)
+    await Promise.all([server.type(`node tag a ${app}=${write}`), delay(2_000)])
+  }
+}
+
+t.before(async () => {
+  await server.fleet.init('a')
+  await server.type(`role enable hypervisor --set ${offering(CAP_MIB)}`)
+  await importTools(server)
+  await importImage(server, 'postgres')
+  const site = shellService(SITE, { 'x-hivemind': { route: 'site.test', port: 80, test: 'GET /cgi-bin/page' } })
+  expectOk(await server.deploy('site', { services: { web: site } }))
+  for (const app of ['leak', 'rush'])
+    expectOk(await server.deploy(app, { services: { web: shellService('sleep 3600 & wait') } }))
+  expectOk(await server.deploy('postgres', { services: { db: DATABASE }, volumes: { data: {} } }))
+  // This session maps all buffers, which makes it the largest process.
+  const session = sql('postgres', 'SELECT count(*) FROM pages; SELECT pg_sleep(3600)', '127.0.0.1')
+  await server.inside('postgres', 'db', `PGOPTIONS='-c max_parallel_workers=0' ${session} > /dev/null 2>&1 &`)
+})
+
+t.test('a service that has grown is named, and is not killed while it only reads large files', async t => {
+  await server.inside('leak', 'web', 'dd if=/dev/zero of=/large bs=1M count=90 conv=fsync')
+  await inBackground('leak', holding(Math.round(0.94 * CAP_MIB) - await settledMiB()))
+  t.match(await causeOf('memory-pressure', /leak\/web has grown/), /largest: postgres\/db [\d.]+ MiB, leak\/web/)
+  await server.inside('leak', 'web', 'end=$(($(date +%s) + 15)); while [ $(date +%s) -lt $end ]; do cat /large; done ' +
+    '> /dev/null')
+  t.strictSame(await Promise.all(['leak', 'site', 'postgres'].map(harmTo)), [0, 0, 0])
+})
+
+t.test('when it leaks on and the site stalls, its node kills it', async t => {
+  await inBackground('leak', 'while sleep 1; do head -c 500000 /dev/zero; done | tail')
+  t.ok(await outageMsDuring(awaitRestart('leak')) <= 20_000)
+  t.match(await causeOf('out-of-memory', /likely cause/), /web of leak was killed .* likely cause is leak\/web/)
+  t.match(await server.type('role logs hypervisor'), 'a replica of leak/web was killed')
+})
+
+t.test('many small processes of one service are killed together', async t => {
+  await inBackground('rush', `while sleep 0.3; do ${holding(6)} & done`)
+  t.ok(await outageMsDuring(awaitRestart('rush')) <= 20_000)
+  await t.resolves(causeOf('out-of-memory', /web of rush was killed .* likely cause is rush\/web/))
+})
+
+t.test('PostgreSQL and the site have lost no process', async t => {
+  t.strictSame(await Promise.all(['site', 'postgres'].map(harmTo)), [0, 0])
+  t.equal(await queriesOf(server)('postgres', 'SELECT count(*) FROM pages'), '40000')
+})
