@@ -16,6 +16,7 @@ import {
   sharedMemoryProblem, unconfinedGuestProblem, unconfirmedVolumeProblem, unusableRuncProblem, unusedDirectoryProblem
 } from '../../packages/roles/hypervisor/src/hypervisor/problems.ts'
 import { fenceFails, fenceUnconfirmed } from '../../packages/roles/hypervisor/src/placement/fencing/policy.ts'
+import { problem } from '../../packages/roles/hypervisor/src/placement/problem-types/index.ts'
 import { placementProblems, problemOf } from '../../packages/roles/hypervisor/src/placement/problems.ts'
 import {
   clearNetworkProblems, runcWarnings, transferKeyProblems
@@ -126,6 +127,12 @@ const PLACEMENT = casesOf('hypervisor', [
   {
     raises: ['promotion-failed'], options: dryRun('volume promote'),
     compute: () => [failedPromotion('ledger', 'its last transfer failed')]
+  },
+  {
+    // test/guests/restore-space.test.ts adds the space on a real disk.
+    raises: ['restore-lacks-space'],
+    compute: () => [problem('restore-lacks-space', 'vm/volume.shop_data',
+      { subject: 'app/shop', lack: 'it needs 9.0 GiB of disk', addition: '2 GiB on a' })]
   },
   {
     raises: ['restore-waits'],

@@ -2,8 +2,16 @@
  * The role `hivemind-backup`: orders backups on their schedules, records them, and prunes. See docs/how-to/backups.md.
  */
 import {
-  BACKUP_JOB, BACKUP_RECORD, BACKUP_REPOSITORY, BACKUP_ROLE, logSchemas, READ_BACK, RELEASE_SNAPSHOT_SUPPORT,
-  REPLICA_SECRET_FIELD, SAVED_HOST_NAMES
+  BACKUP_JOB,
+  BACKUP_RECORD,
+  BACKUP_REPOSITORY,
+  BACKUP_ROLE,
+  logSchemas,
+  NEEDED_SPACE,
+  READ_BACK,
+  RELEASE_SNAPSHOT_SUPPORT,
+  REPLICA_SECRET_FIELD,
+  SAVED_HOST_NAMES
 } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
 import { asksOf } from './commands.ts'
@@ -27,7 +35,7 @@ export const role = defineRole({
   holders: 'one',
   degraded: 'stop',
   stallMs: 600_000,
-  performs: [READ_BACK, RELEASE_SNAPSHOT_SUPPORT.uploads, SAVED_HOST_NAMES],
+  performs: [READ_BACK, RELEASE_SNAPSHOT_SUPPORT.uploads, SAVED_HOST_NAMES, NEEDED_SPACE],
   watches: { members: true, resources: [...names, ...READ_KINDS], feeds: READ_TOPICS },
   proposes: { resources: names },
   // A job gives its node a password, and a record decides what a restore brings back.

@@ -111,11 +111,17 @@ function * follow (jobs: Run, state: SubjectState): Generator<Step, void, void> 
   // An impossible time gives way to that of the order. A later one would promise writes that the backup lacks.
   const at = Math.max(run.orderedAt, Math.min(...done.map(fact => fact.at > state.now ? 0 : fact.at)))
   const moment = snapshot === undefined ? { at } : momentOf(snapshot, state.view, state.now)
-  yield { type: 'record', activity, run: jobs, moment, parts: withHostNames(done.flatMap(({ parts }) => parts), state) }
+  const saved = withNeededSpace(done.flatMap(({ parts }) => parts), state)
+  yield { type: 'record', activity, run: jobs, moment, parts: withHostNames(saved, state) }
 }
 
-/** A record has at most 16 KiB, and a backup without host names is better than none. */
+/** A record has at most 16 KiB, and a backup without its optional fields is better than none. */
 const PARTS_BYTES_MAX = 15_000
+
+function withNeededSpace (parts: readonly BackupPart[], { view }: SubjectState): readonly BackupPart[] {
+  const isAccepted = view.keepsNeededSpace && JSON.stringify(parts).length <= PARTS_BYTES_MAX
+  return isAccepted ? parts : parts.map(({ neededMiB: _needed, ...part }) => part)
+}
 
 function withHostNames (parts: readonly BackupPart[], { subject, view }: SubjectState): readonly BackupPart[] {
   const named = parts.map(part => {

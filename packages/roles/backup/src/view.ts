@@ -25,6 +25,7 @@ import {
   isMarked,
   lifeOf,
   membershipOf,
+  NEEDED_SPACE,
   needsAdmin,
   newestBackupFirst,
   owesBackups,
@@ -35,8 +36,7 @@ import {
   type ReleaseSnapshot,
   readFacts,
   readRows,
-  restoredFrom,
-  SAVED_HOST_NAMES,
+  restoredFrom,SAVED_HOST_NAMES,
   serviceSpec,
   VOLUME_DRIVER,
   volumeResourceName
@@ -113,6 +113,8 @@ export interface BackupView {
   readonly keepsHealth: boolean
   /** Whether the log takes host names in a record. The schema of release 0.1.4 refuses them. */
   readonly keepsHostNames: boolean
+  /** Whether a record may have the field `neededMiB`. */
+  readonly keepsNeededSpace: boolean
   /** Where hypervisors say that they have met damage, each with the id of its node. */
   readonly sightings: ReadonlyArray<{ readonly node: string, readonly secret: string, readonly at: number }>
   readonly subjects: Readonly<Record<string, Subject>>
@@ -175,6 +177,7 @@ export function selectView ({ resources, members, feeds, lineage = '', capabilit
   return {
     lineage, subjects, nodes, lastChangeIndex: news.reduce((last, one) => Math.max(last, one.changedIndex ?? 0), 0),
     keepsHealth: capabilities.includes(READ_BACK), keepsHostNames: capabilities.includes(SAVED_HOST_NAMES),
+    keepsNeededSpace: capabilities.includes(NEEDED_SPACE),
     sightings: [...readFacts(DAMAGE_SIGHTINGS, feeds)]
       .flatMap(([id, { facts }]) => facts.sightings.map(one => ({ ...one, node: id }))),
     awaitsUpgrade: publishersOf(OFFERS, members).length > 0 && !capabilities.includes(PROTECTED_VOLUMES)

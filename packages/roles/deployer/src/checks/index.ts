@@ -125,7 +125,7 @@ export const CHECKS: readonly Check[] = [
   // A stopped service keeps its share of the quota, so a start needs none.
   { run: onlyFor(['new release', 'new scale', 'env', 'run', 'refresh'], space.quotaOfToken), shownTo: 'anybody' },
   // These orders repeat a release that has fitted before, and are needed to repair or rescue a full node.
-  { run: space.freeDisk, shownTo: 'may-change', except: ['rollback', 'restart', 'env', 'copy'] },
+  { run: space.freeDisk, shownTo: 'may-change', except: ['rollback', 'restart', 'env'] },
   { run: space.statedMemory, shownTo: 'may-change', except: ['rollback'] },
   { run: ofNewRelease(space.releaseLimits), shownTo: 'anybody' },
   { run: ofVariables(space.variableLimits), shownTo: 'may-change' },

@@ -16,7 +16,7 @@ import { volumeName } from '../state/names.ts'
 import { namesIn, setsIn } from '../state/variable-sets.ts'
 import {
   asRunning, type Change, type ChangeWith, type Filling, fillingOf, growingServices, isOnlyShadow,
-  type ProposedRestore, runningCounts, type Service, writesRelease
+  runningCounts, type Service, writesRelease
 } from './change.ts'
 import { refuse } from './check.ts'
 
@@ -60,15 +60,16 @@ function withSizesOfSource (services: readonly ScaledService[], { request, selec
 }
 
 export function freeDisk (change: Change): Consequence[] {
-  const { application, after, release, restore, snapshot, caller } = change
+  const { application, after, release, snapshot, caller } = change
+  const filling = fillingOf(change)
+  if (filling !== undefined) return refuse(newVolumeRefusals(newVolumesOf(filling), snapshot))
   if (release !== undefined) return refuse(diskRefusals(release.request, release.draft, caller.scope, snapshot))
-  if (restore !== undefined) return refuse(newVolumeRefusals(newVolumesOf(restore), snapshot))
   if (application === undefined || growingServices(change).length === 0) return []
   return refuse(scaleDiskRefusals(application, servicesWithDisks(change), runningCounts(after), snapshot))
 }
 
 /** A kept disk that returns has its space already. */
-const newVolumesOf = ({ selection }: ProposedRestore): DefinedVolume[] => selection.volumes
+const newVolumesOf = ({ selection }: Filling): DefinedVolume[] => selection.volumes
   .filter(({ shown }) => shown.from !== 'kept disk')
   .map(({ shown, draft }) => ({ name: shown.name, definition: draft.definition }))
 

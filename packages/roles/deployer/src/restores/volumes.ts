@@ -27,11 +27,13 @@ import {
   type UndoTerms,
   undoDraft,
   volumeLike,
-  volumeResourceName
+  volumeResourceName,
+  volumeToRestore
 } from '@hivemind/contracts'
 import { notFound, type ResourceRow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
 import type * as z from 'zod'
+import { isLegacySpec } from '../compat.ts'
 import { someOf } from '../lists.ts'
 import { diskReportOf } from '../rollout/resources/restores.ts'
 import type { ServiceVersion } from '../state/applications.ts'
@@ -174,8 +176,10 @@ export class AppVolumes {
     const [copy, part] = [newCopyIn(request), partIn(backup, volumeName(request.name, name))]
     const specs = this.#services.filter(one => ownVolumes(one).includes(name)).map(({ spec }) => spec)
     const sizes = specs.flatMap(({ volumes }) => volumes).map(one => one.name === name ? one.sizeMiB ?? 0 : 0)
+    const old = this.#rowOf(name)
+    const grows = old === undefined ? !specs.every(isLegacySpec) : old.definition['grows'] === true
     const definition = {
-      ...volumeLike(this.#rowOf(name), Math.max(part?.sizeMiB ?? 0, ...sizes)),
+      ...volumeToRestore(old, part, Math.max(0, ...sizes), grows),
       ...backup && part && restoredFields(backup, part, request.salvage),
       ...copy !== undefined && { backup: undefined, standbySeconds: undefined },
       // The volume must get a node on which its replicas, which may not exist yet, can run.
@@ -186,7 +190,7 @@ export class AppVolumes {
     // An application that is open to operators stays so, even if an admin gives it data of its admin-only past.
     const isClosed = isAdminOnly({ name: this.#app, snapshot: this.#cluster }) ||
       (backup?.isAdminOnly === true && (copy !== undefined || specs.length === 0))
-    const tags = { [TAGS.app]: app, ...isClosed && ADMIN_ONLY_MARK, ...copy === undefined && markOf(this.#rowOf(name)) }
+    const tags = { [TAGS.app]: app, ...isClosed && ADMIN_ONLY_MARK, ...copy === undefined && markOf(old) }
     return {
       draft: { name: volumeResource(app, { name }), tags, definition }, backup,
       shown:

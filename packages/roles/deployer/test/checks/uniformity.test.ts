@@ -68,7 +68,7 @@ const refusalsOf = async (order: Order, scene: Scene): Promise<string[]> =>
   (await tryOrder(order, scene)).filter(text => text.startsWith('refusal'))
 
 t.test('a start and a restore may use the floor of a disk', async t => {
-  const scene: Scene = { web: MOUNT, disturb: deployer => placeGuests(deployer, {}, 2_048) }
+  const scene: Scene = { web: MOUNT, disturb: deployer => placeGuests(deployer, {}, 4_352) }
   for (const order of ['start', 'first start', 'restore'] as const)
     t.strictSame(await refusalsOf(order, scene), [], order)
 })

@@ -13,6 +13,7 @@ import type { Reason } from './guests/reasons.ts'
 import { guestState } from './guests/state.ts'
 import { discardObstacle, type Listed } from './kept/discard-advice.ts'
 import { problem } from './problem-types/index.ts'
+import { restoreSpaceProblems } from './replacements/space.ts'
 import { clearNetworkProblems, runcProblems } from './security-warnings.ts'
 import { setsOf } from './standbys/groups.ts'
 import { lostWritesProblems, standbyProblems } from './standbys/status.ts'
@@ -30,6 +31,7 @@ export const placementProblems = (view: PlacementView, now: number, listed: List
   ...standbyProblems(view, now),
   ...[...view.vms.values()].flatMap(vm => lostWritesProblems(vm, now)),
   ...keptProblems(view, name => discardObstacle(name, view, listed)),
+  ...restoreSpaceProblems(view),
   ...runcProblems(view, now),
   ...view.invalid.map(({ name, problem: why }) => problem('invalid-guest', `vm/${name}`, { name, why }))
 ]

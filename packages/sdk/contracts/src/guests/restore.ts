@@ -2,6 +2,7 @@
  * Where a restore takes its data from: a recorded backup, the disks that the last restore has replaced, or nothing.
  * The deployer orders restores for applications, and `placement` for other volumes and for machines. Pure.
  */
+
 import * as z from 'zod'
 import { readRows } from '../kind.ts'
 import { disksLine } from '../life-cycle/names.ts'
@@ -11,6 +12,7 @@ import { returnToDisks } from '../life-cycle/transitions.ts'
 import {
   BACKUP_RECORD, type BackupPart, type BackupRecord, isMisdated, newestBackupFirst, PROTECTED_VOLUMES
 } from '../storage/backup.ts'
+import { sizeWithMarginMiB } from '../storage/disk-space.ts'
 import { SALVAGE } from '../storage/salvage.ts'
 import { type GuestRow, type ReplacementDraft, replacedIn } from './replacement.ts'
 import { volumeDefinition } from './replica.ts'
@@ -113,6 +115,23 @@ export function volumeLike (old: GuestRow | undefined, leastMiB = 0): Definition
   const { disks = [], storage = 'local', grows, backup, standbySeconds, hostNames } = old?.definition ?? {}
   const sizeMiB = Math.max(leastMiB, ...(disks as ReadonlyArray<{ sizeMiB?: number }>).map(one => one.sizeMiB ?? 0))
   return { ...volumeDefinition(sizeMiB || undefined, String(storage)), grows, backup, standbySeconds, hostNames }
+}
+
+/** For a backup that has not recorded its need: the inode of each file, and the rest of its last block. */
+const FILE_OVERHEAD_BYTES = 5_120
+
+/**
+ * The new volume for a part of a backup, or an empty one without a part. If it can grow, it gets the size of its data
+ * with the margin for growth, because a volume never shrinks, and a node may have to hold both.
+ */
+export function volumeToRestore (
+  old: GuestRow | undefined, part: BackupPart | undefined, statedMiB = 0, grows = old?.definition['grows'] === true
+): Definition {
+  const volume = volumeLike(old, Math.max(part?.sizeMiB ?? 0, statedMiB))
+  if (part === undefined || !grows || statedMiB > 0) return volume
+  const { bytes, files, sizeMiB, neededMiB = (bytes + files * FILE_OVERHEAD_BYTES) / 1_048_576 } = part
+  const { disks } = volumeDefinition(Math.min(sizeWithMarginMiB(neededMiB), sizeMiB || Infinity))
+  return { ...volume, disks, grows }
 }
 
 /** Whether the disks of a volume or machine are on a node that is gone or unreachable. */

@@ -53,6 +53,9 @@ const sha256 = z.string().regex(/^[0-9a-f]{64}$/)
 const count = z.int().min(0)
 const time = count.max(8e15)
 
+/** The capability with which the log accepts `neededMiB` in the record of a backup. */
+export const NEEDED_SPACE = 'backup.needed-space/1'
+
 /** One snapshot of restic. */
 export const backupPart = z.object({
   type: z.enum(['volume', 'machine', 'image', 'cluster']),
@@ -63,8 +66,10 @@ export const backupPart = z.object({
   bytes: count,
   /** What the repository did not have before. */
   addedBytes: count,
-  /** The size that a volume had, and needs for a restore. */
+  /** The size that a volume had, which is enough for a restore. */
   sizeMiB: count.optional(),
+  /** The space that its files take during a restore, with the holes that restic fills. Absent up to release 0.1.6. */
+  neededMiB: count.optional(),
   /** The host names that a volume had on record. Only readers check them: the log takes no schema of that depth. */
   hostNames: z.array(z.any()).pipe(hostNames).optional()
 })

@@ -5,6 +5,7 @@
  * deployed on a full node.
  */
 
+import { protectedFileMiB } from '@hivemind/contracts'
 import type { Caller, MemberRow, ResourceRow } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import type { App } from '../../kinds.ts'
@@ -52,10 +53,18 @@ export type DefinedVolume = Pick<ResourceRow, 'name' | 'definition'>
 /** A restore keeps the disks that it replaces, so it frees nothing. It may use any hypervisor, and the floor. */
 export function newVolumeRefusals (volumes: readonly DefinedVolume[], snapshot: Snapshot): readonly string[] {
   const nodes = snapshot.view.members.filter(node => snapshot.takesGuests(node))
-  const demands = volumes.filter(({ definition }) => definition['storage'] === STORAGE).map(({ name, definition }) => {
-    const sizeMiB = sum(listOf<{ readonly sizeMiB: number }>(definition['disks']).map(disk => disk.sizeMiB))
-    return { services: [`the volume ${name}`], sizeMiB, count: 1, nodes }
-  })
+  const demands = volumes
+    .filter(({ definition }) => definition['storage'] === STORAGE)
+    .map(({ name, definition }) => {
+      const sizeMiB = sum(listOf<{ readonly sizeMiB: number }>(definition['disks']).map(disk => disk.sizeMiB))
+      const hasHeadroom = ['restored', 'backup', 'standbySeconds'].some(field => definition[field] !== undefined)
+      return {
+        services: [`the volume ${name}`],
+        sizeMiB: hasHeadroom ? protectedFileMiB(sizeMiB) : sizeMiB,
+        count: 1,
+        nodes
+      }
+    })
   return shortages(demands, { keepsFloor: false, promised: [], freedMiB: 0 }, snapshot).slice(0, 1)
 }
 

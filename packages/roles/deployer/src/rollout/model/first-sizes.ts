@@ -4,13 +4,13 @@
  * A size is in the log before its guest has a node, and a guest may move. So a file system begins small only if every
  * hypervisor can enlarge it in use. Elsewhere each step would restart its service.
  */
-import { GROWTH_FEATURES, REPLICA_DEFAULTS, type ServiceSpec } from '@hivemind/contracts'
+import { GROWTH_FEATURES, PROTECTED_FIRST_MIB, REPLICA_DEFAULTS, type ServiceSpec } from '@hivemind/contracts'
 import { isLegacySpec } from '../../compat.ts'
 import { isProtected, type Protection } from '../../state/applications.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
 
 /** With its headroom, a protected volume takes as much of its node as a plain one. */
-const SMALL_MIB = { disk: 256, volume: 1_024, protectedVolume: 384 } as const
+const SMALL_MIB = { disk: 256, volume: 1_024, protectedVolume: PROTECTED_FIRST_MIB } as const
 
 const beginsSmall = (format: keyof typeof GROWTH_FEATURES, snapshot: Snapshot): boolean =>
   snapshot.view.smallDisks === true && snapshot.isOfferedByAll(GROWTH_FEATURES[format])

@@ -37,11 +37,12 @@ export class Survey {
   bytes = 0
   /** The space that the files need in a new volume. It can exceed what they use here, where copies share blocks. */
   neededBytes = 0
+  /** The holes that a restore fills, and so needs space for too. */
+  filledBytes = 0
   readonly #root: string
   readonly #options: SurveyOptions
   /** The treatment of sparse files with hard links, by inode. All names of a file must be treated alike. */
   readonly #linked = new Map<number, Treatment>()
-  #holeBytes = 0
 
   /** @param root - a snapshot that can be changed */
   constructor (root: string, options: SurveyOptions) {
@@ -78,8 +79,8 @@ export class Survey {
 
   /** Making holes in a program would remove its capabilities. */
   #treatSparse ({ mode }: Stats, holeBytes: number): Treatment {
-    if ((mode & 0o111) !== 0 || this.#holeBytes + holeBytes > this.#options.holeBytesMax) return 'rest'
-    this.#holeBytes += holeBytes
+    if ((mode & 0o111) !== 0 || this.filledBytes + holeBytes > this.#options.holeBytesMax) return 'rest'
+    this.filledBytes += holeBytes
     return 'holes'
   }
 }

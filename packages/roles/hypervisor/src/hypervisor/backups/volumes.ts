@@ -70,10 +70,10 @@ export async function saveVolume (
   symlinkSync(snapshot.path, join(work, ROOT))
   const paths = [contentOf(ROOT), REST, HOLES]
   const part = await repository.save({ type: 'volume', name, directory: work, paths }, signal)
-  const { files, bytes, neededBytes } = survey
+  const { files, bytes, neededBytes, filledBytes } = survey
   return {
     ...part, files, bytes: Math.min(bytes, Number.MAX_SAFE_INTEGER), // A sparse file can have any length.
-    sizeMiB: Math.max(sizeMiB, Math.ceil(neededBytes / MIB))
+    sizeMiB: Math.max(sizeMiB, Math.ceil(neededBytes / MIB)), neededMiB: Math.ceil((neededBytes + filledBytes) / MIB)
   }
 }
 

@@ -149,7 +149,7 @@ export async function growFileSystem (file: string, sizeMiB: number): Promise<st
 export function fillAt (point: string): Fill {
   const stats = statfsSync(point)
   const format = formatOfMount(stats)
-  return format.measureMount(stats, format.unwrittenBytes?.(point))
+  return { ...format.measureMount(stats, format.unwrittenBytes?.(point)), growsInUse: format.growsInUse() }
 }
 
 /** Most writes of a database replace its blocks, so a report that counted them would call its volume full too early. */

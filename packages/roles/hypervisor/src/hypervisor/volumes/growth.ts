@@ -2,8 +2,10 @@
  * When a file system with `grows` gets more space, and how much. Each step is reserved on the node's disk first, so a
  * write never fails below the file system, where it would damage data.
  */
+
 import { statfsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { GROWTH_MARGINS } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import type { VolumeFile } from '../driver.ts'
 import { withFileLock } from '../os/file-lock.ts'
@@ -25,7 +27,6 @@ export const URGENT_PERCENT = 80
 const STEP_MIN_MIB = BLOCK_GROUP_MIB
 /** A step may take all remaining room up to this size, instead of half of it. */
 const LAST_STEP_MIB = 1_024
-const HEADROOM_MIB = 8_192
 const FIRST_DISK_MIB = 256
 
 /**
@@ -34,13 +35,31 @@ const FIRST_DISK_MIB = 256
  */
 const growsEarly = (sizeMiB: number): boolean => sizeMiB > STEP_MIN_MIB && sizeMiB <= FIRST_DISK_MIB
 
+const takesSmallSteps = ({ sizeMiB, growsInUse = false }: Fill): boolean =>
+  growsInUse && sizeMiB >= GROWTH_MARGINS.small.fromMiB
+
 /** What stays free in a file system, so that a fast writer does not reach the end before the next step. */
-const headroomMiB = (sizeMiB: number): number =>
-  growsEarly(sizeMiB) ? sizeMiB * 3 / 4 : Math.min(sizeMiB / 2, Math.max(HEADROOM_MIB, sizeMiB / 10))
+function headroomMiB (fill: Fill): number {
+  const [{ sizeMiB }, { small, large }] = [fill, GROWTH_MARGINS]
+  if (growsEarly(sizeMiB)) return sizeMiB * 3 / 4
+  const margins = takesSmallSteps(fill) ? [small, large] : [large]
+  return Math.min(sizeMiB / 2, ...margins.map(({ mib, share }) => Math.max(mib, sizeMiB * share)))
+}
+
+const freeMiB = ({ sizeMiB, usedPercent }: Fill): number => sizeMiB * (1 - usedPercent / 100)
 
 /** How much can be written before the file system needs to grow. */
-export const marginMiB = ({ sizeMiB, usedPercent }: Fill): number =>
-  sizeMiB * (1 - usedPercent / 100) - headroomMiB(sizeMiB)
+export const marginMiB = (fill: Fill): number => freeMiB(fill) - headroomMiB(fill)
+
+/**
+ * A mounted ext4 shows less than its whole size, so its percentage overstates what is free in the whole. With a margin
+ * of only 1 GiB, a fast writer would reach the end while the step is put off for that difference.
+ */
+export function withWholeSize (measured: Fill, sizeMiB: number): Fill {
+  const whole = { ...measured, sizeMiB }
+  const isTight = takesSmallSteps(measured) && freeMiB(measured) < GROWTH_MARGINS.small.mib
+  return isTight ? { ...whole, usedPercent: 100 * (1 - freeMiB(measured) / sizeMiB) } : whole
+}
 
 export const isDue = (fill: Fill): boolean => marginMiB(fill) < 0
 
@@ -48,7 +67,8 @@ export const isDue = (fill: Fill): boolean => marginMiB(fill) < 0
 export function nextSizeMiB (fill: Fill, roomMiB: number): number {
   const { sizeMiB } = fill
   if (!isDue(fill) || roomMiB < STEP_MIN_MIB) return sizeMiB
-  const stepMiB = Math.min(2 * headroomMiB(sizeMiB), Math.max(roomMiB / 2, LAST_STEP_MIB), roomMiB)
+  const wantedMiB = (takesSmallSteps(fill) ? 1 : 2) * headroomMiB(fill)
+  const stepMiB = Math.min(wantedMiB, Math.max(roomMiB / 2, LAST_STEP_MIB), roomMiB)
   return sizeMiB + Math.max(1, Math.floor(stepMiB / STEP_MIN_MIB)) * STEP_MIN_MIB
 }
 
@@ -62,7 +82,8 @@ function measureRoom (file: string, sizeMiB: number): { readonly roomMiB: number
 
 /** @returns the size to which the file system should grow now; 0 if it need not, or cannot */
 export async function planGrowth (file: string): Promise<number> {
-  const fill = { ...await measureFill(file, fillAt), sizeMiB: await fileSystemMiB(file) }
+  const measured = { ...await measureFill(file, fillAt), growsInUse: formatOf(file).growsInUse() }
+  const fill = withWholeSize(measured, await fileSystemMiB(file))
   const nextMiB = nextSizeMiB(fill, measureRoom(file, fill.sizeMiB).roomMiB)
   return nextMiB > fill.sizeMiB ? nextMiB : 0
 }

@@ -146,6 +146,18 @@ export const guestProblemTypes = {
     ]
   }),
 
+  'restore-lacks-space': defineProblem({
+    about: ['vm'], severity: 'warning',
+    meaning: 'No node has the disk space to restore the newest backup of a volume.',
+    advice: '[Free](../how-to/disk-space.md#a-node-is-full) or add as much space as the problem says.',
+    cause: ({ subject, lack }: Record<'subject' | 'lack' | 'addition', string>) =>
+      `the newest backup of ${subject} could not be restored: ${lack}`,
+    remedy: ({ addition }) => [
+      step(`Free or add ${addition}, or add a node.`),
+      step('Earlier restores may have kept disks that you no longer need: ', hivemind`volume disks`)
+    ]
+  }),
+
   'restore-waits': defineProblem({
     about: ['vm'],
     meaning: 'A restore or promotion cannot go on.',

@@ -1,12 +1,12 @@
 /** The cap of shared memory, the measured use of replicas, and the steps in which disks grow, as tables. */
-import { memoryOf, NO_MEMORY } from '@hivemind/contracts'
+import { memoryOf, NO_MEMORY, sizeWithMarginMiB } from '@hivemind/contracts'
 import t from 'tap'
 import { promisedCapMiB, withStoredPeaks } from '../../../src/compat.ts'
 import { firstUse, nextUse, reportOf } from '../../../src/hypervisor/controllers/memory-meter.ts'
 import { fittingReserveMiB } from '../../../src/hypervisor/controllers/offer.ts'
 import { limitedMiB, sharedCapMiB } from '../../../src/hypervisor/controllers/shared-memory.ts'
 import { floorMiB } from '../../../src/hypervisor/os/storages.ts'
-import { nextSizeMiB } from '../../../src/hypervisor/volumes/growth.ts'
+import { isDue, nextSizeMiB, withWholeSize } from '../../../src/hypervisor/volumes/growth.ts'
 import type { GuestFact } from '../../../src/shared/facts.ts'
 import { restoreVm, type Vm } from '../../../src/shared/vm.ts'
 import { replicaOf } from '../../placement/replica-order.ts'
@@ -102,6 +102,42 @@ const STEPS: ReadonlyArray<readonly [string, sizeGiB: number, percent: number, r
 ]
 for (const [title, sizeGiB, usedPercent, roomGiB, nextGiB] of STEPS)
   t.test(title, async t => t.equal(nextSizeMiB({ sizeMiB: sizeGiB * GIB, usedPercent }, roomGiB * GIB), nextGiB * GIB))
+
+const SMALL_STEPS: ReadonlyArray<readonly [string, sizeGiB: number, percent: number, nextGiB: number]> = [
+  ['a disk below 2 GiB doubles', 1.5, 51, 3],
+  ['a disk with 1 GiB free stays', 3, 66, 3],
+  ['a disk with less gets 1 GiB', 3, 67, 4],
+  ['a larger disk stays while a quarter is free', 16, 75, 16],
+  ['it then gets a quarter', 16, 76, 20],
+  ['a huge disk gets a tenth', 500, 91, 550]
+]
+for (const [title, sizeGiB, usedPercent, nextGiB] of SMALL_STEPS) {
+  const fill = { sizeMiB: sizeGiB * GIB, usedPercent, growsInUse: true }
+  t.test(`in use, ${title}`, async t => t.equal(nextSizeMiB(fill, 900 * GIB), nextGiB * GIB))
+}
+
+const SIZES_MIB = Array.from({ length: 60 }, (_, index) => Math.round(16 * 1.2 ** index))
+
+t.test('small steps never come earlier than large ones, so an upgrade resizes nothing', async t => {
+  const fills = SIZES_MIB.flatMap(sizeMiB =>
+    Array.from({ length: 101 }, (_, usedPercent) => ({ sizeMiB, usedPercent }))
+  )
+  t.strictSame(
+    fills.filter(fill => isDue({ ...fill, growsInUse: true }) && !isDue(fill)),
+    []
+  )
+})
+
+t.test('an ext4 that is due by its mounted size gets its step at once', async t => {
+  t.equal(nextSizeMiB(withWholeSize({ sizeMiB: 2_950, usedPercent: 66, growsInUse: true }, 3_072), 9_000), 4_096)
+})
+
+t.test('a volume that is restored at the size of its data need not grow yet', async t => {
+  t.strictSame(SIZES_MIB.filter(dataMiB => {
+    const sizeMiB = sizeWithMarginMiB(dataMiB)
+    return isDue({ sizeMiB, usedPercent: 100 * dataMiB / sizeMiB, growsInUse: true })
+  }), [])
+})
 
 t.test('the floor is a tenth of the disk, from 2 to 10 GiB', async t => {
   t.same([5, 40, 4_000].map(disk => floorMiB(disk * GIB) / GIB), [2, 4, 10])

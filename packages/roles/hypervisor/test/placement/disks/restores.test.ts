@@ -151,3 +151,12 @@ t.test('an archive takes effect only on a node that can run the replicas of its 
     t.match(cluster.rows.find(({ name }) => name.includes('.new-')), { definition: { replaces: { head: { phase } } } })
   }
 })
+
+t.test('a restore that fits on no node is refused at once, and its numbers include the headroom', async t => {
+  const cluster = await running(t)
+  for (const { id } of cluster.nodes)
+    cluster.offers[id] = { ...cluster.offers[id], storages: { local: { freeMiB: 3_072 } } }
+  cluster.update()
+  await t.rejects(follow(cluster, 'volume-restore', { names: ['data'] }),
+    /needs 4.3 GiB of disk, but no node has more than 3.0 GiB free. Free or add 2 GiB .* Nothing was changed/)
+})

@@ -5,7 +5,6 @@
  * when it is urgent. Jobs and containers of `vm define` are never interrupted.
  */
 
-import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { expectNotKept, permits } from '@hivemind/contracts'
@@ -22,7 +21,7 @@ import { withFileLock } from '../../os/file-lock.ts'
 import { growthProblem, oversizedDiskProblem } from '../../problems.ts'
 import { fillAt, growFileSystem, sizeMiBOf } from '../../volumes/file-system.ts'
 import type { Fill } from '../../volumes/formats/format.ts'
-import { formatOf, formatOfMount } from '../../volumes/formats/recognize.ts'
+import { formatOf } from '../../volumes/formats/recognize.ts'
 import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT, wastesSpace } from '../../volumes/growth.ts'
 import { deviceOf } from '../../volumes/mounts.ts'
 import { brakeDuring } from './growth-brake.ts'
@@ -75,7 +74,7 @@ function fillIfDue (point: string): Fill | undefined {
   try {
     const fill = fillAt(point)
     if (!isDue(fill)) return undefined
-    return fill.usedPercent >= URGENT_PERCENT || formatOfMount(statfsSync(point)).growsInUse() ? fill : undefined
+    return fill.usedPercent >= URGENT_PERCENT || fill.growsInUse ? fill : undefined
   } catch { return undefined } // Its container does not run.
 }
 

@@ -3,10 +3,10 @@
  * while its containers are stopped.
  */
 
-import { readFileSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { type ProgramError, run } from '@hivemind/system'
+import { readOrEmpty } from '../../os/cgroups.ts'
 import { MIB } from '../../os/files.ts'
 import { packExactly, unpackExactly } from '../../os/tar.ts'
 import { mount } from '../mounts.ts'
@@ -20,6 +20,7 @@ export const BLOCK_GROUP_MIB = 128
  */
 const UNUSED_MIB_MAX = 8
 const CAP_SYS_RESOURCE = 1n << 24n
+const CAPABILITIES = BigInt(`0x${/^CapEff:\s*(\w+)/m.exec(readOrEmpty('/proc/self/status'))?.[1] ?? 0}`)
 /** Discarding or zeroing blocks would give the reserved space back to the node. */
 const MKFS = [
   '-q', '-F', '-T', 'default', '-b', `${BLOCK_BYTES}`, '-m', '0',
@@ -95,10 +96,7 @@ export async function repairFileSystem (file: string, signal?: AbortSignal): Pro
  * Whether ext4 can grow while it is mounted, which its journal makes the safer way. That needs CAP_SYS_RESOURCE, which
  * root lacks in some sandboxes.
  */
-export function canGrowMounted (): boolean {
-  const [, effective = '0'] = /^CapEff:\s*(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? []
-  return (BigInt(`0x${effective}`) & CAP_SYS_RESOURCE) !== 0n
-}
+export function canGrowMounted (): boolean { return (CAPABILITIES & CAP_SYS_RESOURCE) !== 0n }
 
 type Superblock = Readonly<Record<'blocks' | 'free' | 'inodes' | 'freeInodes', number>>
 

@@ -14,6 +14,8 @@ export interface Fill {
   readonly usedPercent: number
   /** Whether it is that of the inodes. */
   readonly isByInodes?: boolean
+  /** Whether it can grow while it is in use, so that a step costs no restart. */
+  readonly growsInUse?: boolean
 }
 
 export interface Snapshots {

@@ -1,4 +1,5 @@
 /** `hivemind volume restore` and `vm restore-backup`. The deployer restores the volumes of applications. */
+
 import {
   ADMIN_ONLY_MARK,
   APPLICATION_TAG,
@@ -22,7 +23,8 @@ import {
   restoreOptions,
   salvageOption,
   undoDraft,
-  volumeLike
+  volumeLike,
+  volumeToRestore
 } from '@hivemind/contracts'
 import { defineAsk, notFound, shellLine, steadyNow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
@@ -38,6 +40,7 @@ import { expectVm, findVm, guestName, rowNamed, rowsOf } from '../../cluster/loo
 import { setsIn, usersOf } from '../../cluster/replacement-sets.ts'
 import { guestLike } from '../../replacements/drafts.ts'
 import { type Messages, newSetId, orderReplacements } from '../../replacements/order.ts'
+import { expectSpace } from '../../replacements/space.ts'
 import type { PlacementAskContext } from '../../view.ts'
 import { type Asks, type Commands, WRITE_GUESTS, WRITE_ONE } from '../asks.ts'
 
@@ -154,7 +157,7 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
     if (old === undefined ? source === undefined : !isVolume(expectVm(old)))
       throw notFound(`there is no volume "${name}"`)
     const definition = {
-      ...volumeLike(old, source?.part.sizeMiB),
+      ...volumeToRestore(old, source?.part),
       ...source && restoredFields(source.backup, source.part, request.salvage),
       ...as !== undefined && { backup: undefined, standbySeconds: undefined }
     }
@@ -168,6 +171,7 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
     for (const warning of replaced.flatMap(one => newerDataWarnings(one, source?.backup.at)))
       yield { message: `warning: ${warning}` }
   }
+  expectSpace(drafts, context.view)
   yield * orderReplacements(drafts, newSetId(), context)
 }
 

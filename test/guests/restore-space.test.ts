@@ -1,0 +1,80 @@
+/**
+ * Goal: a small server can restore its backups, or says beforehand how much space it lacks. Method: a real agent on a
+ * loop disk, of which a ballast leaves 38 GiB. Removing ballast adds space.
+ *
+ * Roles: backup, deployer, hypervisor.
+ */
+import { statSync, truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { SmallServer, shellService } from '../memory/small-server.ts'
+import { appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
+import { expectOk, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { freeMiBOf, importTools, initOnDisk } from './own-disk.ts'
+
+const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const server = new SmallServer(cleanup)
+t.teardown(() => cleanup.run())
+
+const GIB = 1_024
+const RESTORE = 'app restore photos --yes --wait 10m'
+const ballast = join(server.fleet.directory, 'a', 'ballast')
+
+const inside = async (script: string): Promise<string> => await server.inside('photos', 'web', `cd /data; ${script}`)
+
+/** Each photo has 32 MiB. They are all alike, which keeps the repository small. */
+const copyPhotos = async (from: number, to: number): Promise<string> =>
+  await inside(`set -e; for i in $(seq ${from} ${to}); do cp /photo $i; done; sync -f .`)
+
+const wholePhotos = async (): Promise<number> =>
+  Number(await inside('cmp /data/1 $(ls | sort -n | tail -1) && find . -size 32768k | wc -l'))
+
+t.before(async () => {
+  await initOnDisk(server, '64G')
+  runSystem('fallocate', '--length', `${freeMiBOf(server) - 38 * GIB}M`, ballast)
+  await server.type('role enable hypervisor')
+  await importTools(server)
+  expectOk(await server.deploy('photos', {
+    services: { web: shellService('sleep 3600', { volumes: ['data:/data'] }) },
+    volumes: { data: { 'x-hivemind': { backup: 'daily' } } }
+  }))
+  await server.enableBackups()
+})
+
+t.test('a fast copy of 3.2 GiB reserves at most 12 GiB, and is restored beside itself', async t => {
+  await inside('head -c 33554432 /dev/urandom > /photo')
+  await copyPhotos(1, 103)
+  await server.type('app backup photos')
+  t.ok(freeMiBOf(server) >= (38 - 12) * GIB)
+  t.match(await server.type('backup list photos -o json'), /"neededMiB": ?329\d/)
+  t.strictSame(await server.problemsOf('restore-lacks-space'), [])
+  await server.type(RESTORE)
+  t.equal(await wholePhotos(), 103)
+  t.match(await server.type('volume list'), /photos_data .* 4\.\d GiB/)
+})
+
+t.test('with 10 GiB, a warning says how much space to add, and then the restore works', async t => {
+  await server.type('volume discard photos_data --yes')
+  await inside('cp 1 /photo')
+  await copyPhotos(104, 320)
+  await server.type('app backup photos')
+  const { cause, remedy } = await until('the warning', async () =>
+    (await server.problemsOf('restore-lacks-space')).find(({ cause }) => /needs 23.\d GiB/.test(cause)), 120_000)
+  for (const line of [RESTORE, 'app restore photos --as copy'])
+    t.match(await server.run(line.split(' ')), { code: 6, stderr: String(/needs \S+ GiB/.exec(cause)) })
+
+  truncateSync(ballast, statSync(ballast).size - Number(/add (\d+) GiB/.exec(remedy)?.[1]) * 2 ** 30)
+  await until('the end of the warning', async () =>
+    (await server.problemsOf('restore-lacks-space')).length === 0, 120_000)
+  await server.type(RESTORE)
+  t.equal(await wholePhotos(), 320)
+})
