@@ -2,7 +2,7 @@
  * Goal: an agent that starts before it knows a cluster joins when it is told to, also after refused joins and restarts.
  * Method: real processes, started as by a service unit.
  */
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, Fleet, lite, type RunningCommand, run, startCommand, until } from '../support/fleet.ts'
@@ -89,4 +89,14 @@ t.test('an agent on standby can found a cluster, and stops at once if it is told
   await standby('d')
   await other.init('d')
   t.equal((await other.leader()).name, 'd')
+})
+
+t.test('init goes on with an agent on standby that had not written its pid file yet', async t => {
+  const { dataDir } = await standby('early')
+  t.teardown(async () => await run(['agent', 'stop', '--data-dir', dataDir]))
+  rmSync(join(dataDir, 'agent.pid'))
+  const listen = `127.0.0.1:${await freePort()}`
+  const { stdout } = expectOk(await run(['init', '--name', 'early', '--listen', listen, '--data-dir', dataDir]))
+  t.match(stdout, /recovery key/i)
+  t.match(stdout, `pid ${pidOf(dataDir)},`)
 })

@@ -9,7 +9,7 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { type ErrorDetails, HivemindError, MALLOC_SETTINGS } from '@hivemind/base'
+import { type ErrorDetails, EXIT, HivemindError, MALLOC_SETTINGS } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 import {
   type AgentSettings, isAgentOf, lastError, runningPid, waitingPid, writeSettings
@@ -18,6 +18,8 @@ import { run } from '@hivemind/system'
 
 /** How often to check a process that is not a child of this one. */
 const CHECK_MS = 100
+/** How long an agent may take between locking its directory and writing its pid file. */
+const PID_FILE_MS = 10_000
 
 /** An agent that was started, and may have exited. */
 export interface StartedAgent {
@@ -53,7 +55,29 @@ export async function configureAndStart (
 ): Promise<StartedAgent> {
   const waiting = waitingPid(dataDir)
   writeSettings(dataDir, settings, token)
-  return waiting === null ? await startAgent(dataDir) : watchProcess(dataDir, waiting)
+  return waiting === null ? orItsRival(dataDir, await startAgent(dataDir)) : watchProcess(dataDir, waiting)
+}
+
+/**
+ * An agent on standby that is still loading has no pid file yet. It may then take the new settings before the agent
+ * that was started for them. That is no failure, so the command goes on with the agent that has won.
+ */
+function orItsRival (dataDir: string, own: StartedAgent): StartedAgent {
+  let hasEnded = false
+  const whenEnded = own.whenEnded.then(async () => {
+    // Any other conflict leaves its error in a file.
+    const hasLost = own.ended()?.code === EXIT.conflict && lastError(dataDir) === null
+    const rival = hasLost ? await awaitPid(dataDir) : null
+    if (rival !== null) await watchProcess(dataDir, rival).whenEnded
+    hasEnded = true
+  })
+  return { get pid () { return runningPid(dataDir) ?? own.pid }, ended: () => hasEnded ? own.ended() : null, whenEnded }
+}
+
+async function awaitPid (dataDir: string): Promise<number | null> {
+  const endMs = performance.now() + PID_FILE_MS
+  while (runningPid(dataDir) === null && performance.now() < endMs) await setTimeout(CHECK_MS)
+  return runningPid(dataDir)
 }
 
 /** Not imported: node:child_process takes 5 ms to load, and a join with an agent on standby does not need it. */
