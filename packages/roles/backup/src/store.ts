@@ -98,17 +98,21 @@ async function check (
   } finally { await rm(cacheDir, { recursive: true, force: true }) }
 }
 
+const REMOVED_LOCK = /does not exist|no such file|no matching ID/
+const GARBLED_LOCK = /invalid data|too short|ciphertext verification failed/
+
 /**
  * restic tests whether the owner of a lock lives by sending it SIGHUP, which ends most other programs. So while a lock
  * names a process ID that has gone to another program, as after a reboot, all locks stay.
  */
 async function unlock (access: RepositoryAccess, options: ResticOptions): Promise<void> {
   const locks = await list(access, 'locks', options)
+  const garbled = new Set<string>()
   for (const id of locks) {
     const printed = await restic(access, ['cat', '--no-lock', 'lock', id], options).catch((error: unknown) => {
-      // Its owner has removed it meanwhile, or it was never written whole, and restic skips it too.
-      if (/does not exist|no such file|no matching ID|invalid data|too short/.test(String(error))) return '{}'
-      throw error
+      if (GARBLED_LOCK.test(String(error))) garbled.add(id)
+      else if (!REMOVED_LOCK.test(String(error))) throw error
+      return '{}'
     })
     const { time, hostname: host, pid } = JSON.parse(printed.slice(printed.indexOf('{')))
     if (host !== hostname() || Date.now() - Date.parse(time) > STALE_LOCK_MS) continue
@@ -116,6 +120,9 @@ async function unlock (access: RepositoryAccess, options: ResticOptions): Promis
     if (program !== undefined && basename(program) !== 'restic') return
   }
   if (locks.length > 0) await restic(access, ['unlock'], options)
+  // restic 0.18 takes no lock beside a garbled one, and can remove that only together with all others.
+  if (garbled.size > 0 && (await list(access, 'locks', options)).every(id => garbled.has(id)))
+    await restic(access, ['unlock', '--remove-all'], options)
 }
 
 async function saveCluster (

@@ -59,6 +59,9 @@ const DAMAGE = new RegExp([
   /repository already contains (keys|snapshots)|only supported KDF|crypto\.KDF/
 ].map(({ source }) => source).join('|'))
 
+/** A lock holds no data, so a garbled one is no damage. */
+const ABOUT_LOCK = /<lock\/|invalid lock file|unable to create lock/
+
 const NO_SESSION = /unable to start the sftp session|ssh command exited/
 const RETRY = / returned error, retrying after \S+/
 /** restic 0.18 would try to open a repository for 15 minutes. This many attempts take about three seconds. */
@@ -68,6 +71,7 @@ const OPENINGS_MAX = 3
 const FAILURES = [
   ['password', /wrong password or no key found/, 'the password does not open the repository'],
   ['locked', /repository is already locked/, 'the repository is locked, by a dead program for at most 30 minutes'],
+  ['locked', /invalid lock file/, 'a lock of the repository is garbled, and is removed once it is the only one'],
   ['denied', /Access Denied|signature we calculated|access key ID you provided/i, 'the server refuses the keys'],
   ['missing', /(unable to open config file|Stat\(<config).*(does not exist|no such file)/, 'there is no repository']
 ] as const
@@ -246,7 +250,7 @@ class Complaints {
       const error = failureOf('cannot reach the repository', line.replace(RETRY, ':'))
       if (line.includes('Stat(<config')) this.#openings++
       if (error.reason !== 'other' || this.#openings >= OPENINGS_MAX) this.#giveUp.abort(error)
-    } else if (this.#damage === undefined && DAMAGE.test(line) && !line.includes('<lock/')) {
+    } else if (this.#damage === undefined && DAMAGE.test(line) && !ABOUT_LOCK.test(unwrapped(line))) {
       this.#damage = quoteOutput(unwrapped(line).replace('Fatal: ', ''))
       this.#onDamage?.(this.failure(''))
     }
