@@ -35,6 +35,8 @@ interface MissingReplicas extends OfService {
   /** The unhealthy replica that this one is to replace. */
   readonly replaced: string | undefined
   readonly obstacle: ReplicaObstacle
+  /** Whether a refresh has brought the present data, and can be undone. */
+  readonly followsRefresh?: boolean
 }
 
 interface StalledRemoval extends OfApp {
@@ -62,7 +64,13 @@ export const problemTypes = {
     advice: 'Read `app logs`. If a volume is lost, promote its standby or restore it.',
     cause: ({ passed, wanted, replaced, replica, note }: MissingReplicas) => `${passed} of ${wanted} replicas work: ` +
       `${replaced === undefined ? '' : `${replaced} fails its health check; `}${replica}: ${note}`,
-    remedy: replicaSteps
+    remedy: missing => [
+      ...missing.followsRefresh && missing.obstacle.type === 'program'
+        ? [step('If the data of its last refresh is the cause, go back: ',
+            hivemind`app restore ${missing.app} --undo`, '.')]
+        : [],
+      ...replicaSteps(missing)
+    ]
   }),
 
   'service-stopped': defineProblem({

@@ -14,6 +14,7 @@ import { LIMITS_MS } from './model/clock.ts'
 import type { RolloutState } from './model/rollout-state.ts'
 import type { ApplicationPlan } from './planner.ts'
 import { noteOf } from './progress.ts'
+import { hasUnprovenRefresh } from './resources/restores.ts'
 import { routeOf } from './services/gates.ts'
 import { healingRestartsOf } from './services/healing.ts'
 import { mayBeRunning } from './services/job.ts'
@@ -124,7 +125,7 @@ function replicasMissing (plan: ServicePlan, rollout: RolloutState): readonly Pr
   return [problem('replicas-missing', `app/${rollout.name}/${name}`, {
     app: rollout.name, service: name, passed, wanted: next.wanted, isDown, replica: replica?.row.name ?? name,
     note: noteOf(plan), replaced: next.leaving.find(({ health }) => health === 'unhealthy')?.row.name,
-    obstacle: obstacleOf(target, replica, rollout)
+    obstacle: obstacleOf(target, replica, rollout), followsRefresh: hasUnprovenRefresh(rollout)
   }, { dependsOn: dependenciesOf(target, replica, rollout) })]
 }
 

@@ -33,6 +33,8 @@ export const keptFact = z.object({
   sizeMiB: z.int().min(0).optional(),
   /** When they were last written, in milliseconds since 1970; absent while they are in use, unless replaced. */
   writtenAt: z.int().min(0).max(8e15).optional(),
+  /** Whether the refresh of a copy has replaced them. */
+  isDisposable: z.boolean().optional(),
   /** When the node deletes the disks, in milliseconds since 1970; 0 for never. */
   deleteAt: z.int().min(0).max(8e15)
 })

@@ -30,6 +30,9 @@ const ASK = 'app-restore'
 const followCommand = ({ app, restore }: Pick<RestorePlan, 'app' | 'restore'>): string =>
   restore.isUnmounted ? 'hivemind volume list' : `hivemind app show ${app}`
 
+/** The deployer's words for failures that say nothing about the data. */
+const LACKS_RESOURCES = /it has no node|needed more memory|lack of memory/
+
 function sentenceOf ({ outcome, reason }: RestoreResult, { app, restore }: RestorePlan, isCopy: boolean): string {
   const down = restore.stranded.length === 0 ? '' : `, except for ${restore.stranded.join(', ')}`
   const back = isCopy || restore.isFinal ? '' : `; to go back: hivemind app restore ${app} --undo`
@@ -42,7 +45,9 @@ function sentenceOf ({ outcome, reason }: RestoreResult, { app, restore }: Resto
     restored: isCopy ? `${app} runs` : restored,
     cancelled: reason === '' ? `the restore of ${app} is cancelled` : `the restore of ${app} has not ended: ${reason}`,
     stalled: `${reason}. The restore is tried further; to give it up: hivemind app restore ${app} --cancel`,
-    failed: `${app} does not work with that data: ${reason}${back}${spared}`
+    failed: LACKS_RESOURCES.test(reason)
+      ? `the data of ${app} is in place, but a service lacks memory or a node: ${reason}${spared}`
+      : `${app} does not work with that data: ${reason}${back}${spared}`
   }[outcome]
 }
 
@@ -115,7 +120,7 @@ export const appRestore = defineCommand({
     const plan = await askDeployer<RestorePlan>(context, ASK, order, reasonOf(options.reason))
     const end = cancel
       ? restoreResult('cancelled')
-      : detach ? restoreResult('ordered') : await awaitRestore(context, plan, wait)
+      : detach ? restoreResult('ordered') : await awaitRestore(context, plan, { waitMs: wait, isRefresh: replace })
     if (end.outcome === 'restored') await awaitDiscards(context, plan)
     return showResult(context, plan, end, sentenceOf(end, plan, isNewCopy))
   }
@@ -142,7 +147,7 @@ export async function verifyApplication (context: Context, given: string): Promi
   const plan = await askDeployer<RestorePlan>(context, ASK, request)
   if (output.form === 'table') output.write(`${restorePlanText({ ...plan, notes: [] }, output.style)}\n`)
   await announcePlan(context, plan, { yes: true })
-  const checked = await awaitRestore(context, plan, VERIFY_WAIT_MS)
+  const checked = await awaitRestore(context, plan, { waitMs: VERIFY_WAIT_MS })
   await withRetries(context, `Remove the copy: hivemind app remove ${as}.`, async () =>
     await askDeployer(context, 'app-remove', { name: as }))
   const { end, verdict } = verdictOf(plan, checked)
@@ -168,7 +173,11 @@ const POLL_MS = 250
 const ARRIVAL_MS = 10_000
 /** How long a service may take to get its image and to recover its data. */
 const START_MS = 900_000
+/** How long the refresh of a copy waits for a replica that crashes, is unhealthy or gets no node. */
+const FAILING_MS = 60_000
 const DISCARD_MS = 60_000
+
+interface Patience { readonly waitMs: number, readonly isRefresh?: boolean }
 
 interface RestoreResult {
   /** `ordered`: the command did not wait. `stalled`: the cluster keeps trying. `failed`: a service does not work. */
@@ -192,13 +201,13 @@ function restorePlanText (plan: RestorePlan, style: Style): string {
   return [planText(plan, style), ...lines.map(printable)].join('\n')
 }
 
-type Progress = Pick<AppStatus, 'restore' | 'releases' | 'services' | 'state'>
+type Progress = Pick<AppStatus, 'restore' | 'releases' | 'services' | 'replicas' | 'state'>
 
 /** No service waits for unmounted volumes, and their application need not exist. */
 async function fetchProgress (context: Context, { app: name, restore }: RestorePlan): Promise<Progress | null> {
   if (!restore.isUnmounted) return await fetchStatus(context, name)
   const status = await askDeployer<Pick<Progress, 'restore'>>(context, 'app-restore-status', { name }, { reads: true })
-  return { ...status, releases: [], services: [], state: 'settled' }
+  return { ...status, releases: [], services: [], replicas: [], state: 'settled' }
 }
 
 /** Describe what the restore is still waiting for. @returns null when it is complete */
@@ -212,11 +221,16 @@ function waitingFor ({ restore: { stranded } }: RestorePlan, { restore, services
   return isAdmitted && ['settled', 'incomplete', 'stopped'].includes(state) ? null : 'waiting for its services'
 }
 
+/** A replica that has made an earlier release fail stays for its output, and does not count. */
+const failingReplica = ({ replicas, releases, services }: Progress) => replicas.find(({ name, service, state }) =>
+  state === 'failed' && releases.every(({ replica }) => replica !== name) &&
+  services.some(one => one.service === service && one.ready < one.wanted))
+
 /** What a salvage has left out is shown as soon as it is known, because a service may never start without it. */
-async function awaitRestore (context: Context, plan: RestorePlan, waitMs: number): Promise<RestoreResult> {
+async function awaitRestore (context: Context, plan: RestorePlan, patience: Patience): Promise<RestoreResult> {
   const { output, progress } = context
   let salvaged: readonly Salvaged[] = []
-  const end = await followRestore(context, plan, waitMs, found => {
+  const end = await followRestore(context, plan, patience, found => {
     if (isDeepStrictEqual(found, salvaged)) return
     salvaged = found
     progress.clear()
@@ -226,13 +240,15 @@ async function awaitRestore (context: Context, plan: RestorePlan, waitMs: number
 }
 
 async function followRestore (
-  context: Context, plan: RestorePlan, waitMs: number, onSalvaged: (volumes: readonly Salvaged[]) => void
+  context: Context, plan: RestorePlan, { waitMs, isRefresh }: Patience,
+  onSalvaged: (volumes: readonly Salvaged[]) => void
 ): Promise<RestoreResult> {
   const hint = `The cluster goes on with the restore: ${followCommand(plan)}.`
   const beganMs = performance.now()
   const [isStalled, staysDown] = [stallWatch(), stallWatch(START_MS)]
   const isLate = stallWatch()
   let isAdvised = false
+  let failingSinceMs = Infinity
   for (let seenMs = beganMs; ; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, hint)
     const status = await withRetries(context, hint, async () => await fetchProgress(context, plan))
@@ -255,6 +271,10 @@ async function followRestore (
     }
     if (hasDamagedBackup(status.restore) || isStalled(status.restore.obstacle, nowMs))
       return restoreResult('stalled', wait)
+    const broken = isRefresh && status.restore.phase === 'done' ? failingReplica(status) : undefined
+    if (broken !== undefined) failingSinceMs = Math.min(failingSinceMs, nowMs)
+    if (broken !== undefined && nowMs - failingSinceMs > FAILING_MS)
+      return restoreResult('failed', `${broken.service}: ${broken.note}`)
     if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return restoreResult('failed', wait)
     if (status.restore.phase === 'done' && isLate(wait, nowMs) && !isAdvised) {
       context.progress.hint(`(the data is in place, but a service is not ready; see why: hivemind app logs ${plan.app})`)

@@ -78,6 +78,14 @@ export function planDiscards (
   return { operations }
 }
 
+/** Whether `--undo` would take back a refresh that is not known to have succeeded. */
+export function hasUnprovenRefresh ({ snapshot, name }: RolloutState): boolean {
+  return snapshot.ownedBy(name, GUEST_KINDS.guest).some(row => {
+    const { last, disposable = [], discards } = replacedIn(row) ?? {}
+    return last !== undefined && disposable.includes(last.id) && discards?.isDue !== true
+  })
+}
+
 /** An application counts as a copy from `app restore --as` until somebody applies a file to it. */
 const copyOf = (application: Application | undefined): ServiceSpec['copy'] =>
   application && servicesOf(application, application.app.wanted)[0]?.spec.copy

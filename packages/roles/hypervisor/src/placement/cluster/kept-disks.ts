@@ -114,8 +114,9 @@ function lateWrites ({ id, writtenAt = 0 }: KeptDisks, view: View): string | nul
  */
 function isLeftOver (kept: KeptDisks, view: View): boolean {
   const { replaced } = successorOf(kept.id, view) ?? {}
-  return replaced !== undefined && replaced.abandonedAt?.[kept.id] === undefined && replaced.lostAfter === undefined &&
-    !isInUse(kept)
+  if (isInUse(kept)) return false
+  if (replaced === undefined) return kept.isDisposable === true
+  return replaced.abandonedAt?.[kept.id] === undefined && replaced.lostAfter === undefined
 }
 
 export function whyKept (kept: KeptDisks, view: View): string {

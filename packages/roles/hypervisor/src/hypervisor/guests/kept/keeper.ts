@@ -8,7 +8,14 @@
 
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { expiresWith, hasAdminOnlyDisksOf, isDueForDeletion, isMarked, lifeOf } from '@hivemind/contracts'
+import {
+  disposableDisk,
+  expiresWith,
+  hasAdminOnlyDisksOf,
+  isDueForDeletion,
+  isMarked,
+  lifeOf
+} from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { predatesDiskClaims } from '../../../compat.ts'
 import type { GuestFact } from '../../../shared/facts.ts'
@@ -207,12 +214,21 @@ export class Keeper {
     }
     const why = known?.removal ? this.#whyRemoved() : await this.#stopIfReplaced(found)
     const kept = await this.#publishKept(found, why, null)
+    if (this.#noteRefresh(found, kept)) return 'again'
     const hasExpired = !neverExpires(kept) && earliestNow() >= kept.deleteAt
     const isDue = (): boolean => hasExpired || isDueForDeletion(this.#node.clusterLog.successorOf(this.#id), kept)
     if (isInUse(kept) || !isDue()) return 'rest'
     // A deletion cannot be undone, so read the latest log first: the guest may just have been adopted.
     await this.#node.clusterLog.refresh()
     return this.#node.find(this.#id) === null && isDue() ? await this.#delete(found) : 'again'
+  }
+
+  /** @returns whether it has just recorded that a refresh has replaced these disks */
+  #noteRefresh ({ file, known }: LocatedDisks, kept: KeptFact): boolean {
+    const successor = this.#node.clusterLog.successorOf(this.#id)
+    if (known === null || known.isDisposable || !successor || !disposableDisk(successor, kept)) return false
+    file.write({ ...known, isDisposable: true })
+    return file.isSaved
   }
 
   #noteLastWrite ({ place, disks }: LocatedDisks): void {
@@ -313,7 +329,8 @@ export class Keeper {
     const sizeMiB = isIdle ? sizeOfDisks(place) : undefined
     const writes = (isIdle || this.#node.clusterLog.successorOf(id) !== undefined) && { writtenAt: lastWriteAt(place) }
     const figures = { ...sizeMiB !== undefined && { sizeMiB }, ...writes }
-    const kept = { id, name, why, install, origin, run, isShared, addresses, deleteAt, ...users, ...figures }
+    const fate = { deleteAt, ...vm === null && known?.isDisposable && { isDisposable: true } }
+    const kept = { id, name, why, install, origin, run, isShared, addresses, ...fate, ...users, ...figures }
     if (isIdle && !isShared) this.#planRest(found, kept)
     const stamp = known?.binding.stamp || undefined
     this.saved = { ...saved, row: { ...saved.row, definition: { ...saved.row.definition, stamp } } }

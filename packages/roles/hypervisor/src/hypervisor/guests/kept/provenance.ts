@@ -14,7 +14,9 @@ const provenance = z.object({
   }),
   saved: savedGuest,
   /** When the resource was found removed by an order, and until when its disks were promised to stay. */
-  removal: z.object({ at: z.int(), until: z.int() }).optional()
+  removal: z.object({ at: z.int(), until: z.int() }).optional(),
+  /** Whether the refresh of a copy has replaced these disks. The log forgets that when the volume is removed. */
+  isDisposable: z.literal(true).optional()
 })
 export type Provenance = z.output<typeof provenance>
 

@@ -1,0 +1,63 @@
+/**
+ * Goal: a staging copy that fails tells a lack of memory from bad data, and leaves no warning when it is removed.
+ * Method: a real agent, and restic with a repository in a folder.
+ *
+ * Roles: backup, deployer, hypervisor.
+ */
+import t from 'tap'
+import { importTools } from '../guests/own-disk.ts'
+import { appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { expectOk, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { holding, offering, SmallServer, shellService } from './small-server.ts'
+
+const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const server = new SmallServer(cleanup)
+t.teardown(() => cleanup.run())
+
+const healthcheck = { test: '[ ! -e /data/poison ]', interval: '1s' }
+
+t.before(async () => {
+  await server.fleet.init('a')
+  await server.type(`role enable hypervisor --set ${offering(256)}`)
+  await importTools(server)
+  expectOk(await server.deploy('blog', {
+    services: { web: shellService(`${holding(50)} & wait`, { volumes: ['data:/data'], healthcheck }) },
+    volumes: { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } }
+  }))
+  await server.enableBackups()
+  await server.type('app backup blog')
+  await server.type('app restore blog --as staging --wait 3m')
+})
+
+t.test('a copy that only lacks memory does not blame its data', async t => {
+  t.match(await server.run('app restore blog --as third --wait 3m'.split(' ')),
+    { code: 1, stdout: /the data of third is in place, but a service lacks memory or a node/ })
+  await server.type('app remove third --yes')
+})
+
+t.test('a refresh with bad data fails soon, and its problem names --undo', async t => {
+  await server.inside('blog', 'web', 'touch /data/poison')
+  await server.type('app stop blog --yes')
+  await server.type('app backup blog')
+  t.match(await server.run('app restore blog --as staging --replace --yes --wait 4m'.split(' ')),
+    { code: 1, stdout: /staging does not work with that data.*--undo/ })
+  const { remedy } = await until('its problem', async () => (await server.problemsOf('replicas-missing'))[0])
+  t.match(remedy, 'hivemind app restore staging --undo')
+})
+
+t.test('the disk that a refresh has replaced is no warning after its volume is removed', async t => {
+  await server.type('app remove staging --yes')
+  await server.type('volume remove staging_data --yes')
+  const { severity } = await until('the disk without a successor', async () =>
+    (await server.problemsOf('kept-disks')).find(({ cause }) => !cause.includes('has replaced')), 120_000)
+  t.equal(severity, 'info')
+})
