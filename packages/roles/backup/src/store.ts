@@ -2,6 +2,7 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { basename, join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { type BackupPart, CLUSTER_BACKUP_FILE, type RepositoryAccess } from '@hivemind/contracts'
 import { commandLineOf } from '@hivemind/system'
 import { listSnapshots, type ResticOptions, restic, resticMessages, type Snapshot } from '@hivemind/system/restic'
@@ -98,6 +99,7 @@ async function check (
   } finally { await rm(cacheDir, { recursive: true, force: true }) }
 }
 
+const LOCK_WRITE_MS = 2_000
 const REMOVED_LOCK = /does not exist|no such file|no matching ID/
 const GARBLED_LOCK = /invalid data|too short|ciphertext verification failed/
 
@@ -120,8 +122,19 @@ async function unlock (access: RepositoryAccess, options: ResticOptions): Promis
     if (program !== undefined && basename(program) !== 'restic') return
   }
   if (locks.length > 0) await restic(access, ['unlock'], options)
-  // restic 0.18 takes no lock beside a garbled one, and can remove that only together with all others.
-  if (garbled.size > 0 && (await list(access, 'locks', options)).every(id => garbled.has(id)))
+  if (garbled.size > 0) await removeGarbledLocks(access, garbled, options)
+}
+
+/** restic 0.18 takes no lock beside a garbled one, and can remove that only together with all others. */
+async function removeGarbledLocks (
+  access: RepositoryAccess, garbled: ReadonlySet<string>, options: ResticOptions
+): Promise<void> {
+  await pause(LOCK_WRITE_MS) // A live lock looks garbled too while it is being written.
+  for (const id of garbled) {
+    const error = await restic(access, ['cat', '--no-lock', 'lock', id], options).then(() => '', String)
+    if (!GARBLED_LOCK.test(error)) return
+  }
+  if ((await list(access, 'locks', options)).every(id => garbled.has(id)))
     await restic(access, ['unlock', '--remove-all'], options)
 }
 

@@ -36,7 +36,8 @@ import {
   type ReleaseSnapshot,
   readFacts,
   readRows,
-  restoredFrom,SAVED_HOST_NAMES,
+  restoredFrom,
+  SAVED_HOST_NAMES,
   serviceSpec,
   VOLUME_DRIVER,
   volumeResourceName

@@ -7,6 +7,7 @@ const PART: BackupPart =
 
 const SIZES: ReadonlyArray<readonly [string, Partial<BackupPart>, statedMiB: number, grows: boolean, number]> = [
   ['a growing volume gets the recorded need with the margin', { neededMiB: 3_277 }, 0, true, 4_480],
+  ['also beyond its former size', { neededMiB: 3_277, sizeMiB: 3_000 }, 0, true, 4_480],
   ['an empty one gets the first size', { neededMiB: 1 }, 0, true, 384],
   ['an older backup needs its bytes', {}, 0, true, 3_200],
   ['and 5 KiB for each file', { files: 1_000_000 }, 0, true, 9_472],

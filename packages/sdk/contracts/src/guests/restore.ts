@@ -129,8 +129,10 @@ export function volumeToRestore (
 ): Definition {
   const volume = volumeLike(old, Math.max(part?.sizeMiB ?? 0, statedMiB))
   if (part === undefined || !grows || statedMiB > 0) return volume
-  const { bytes, files, sizeMiB, neededMiB = (bytes + files * FILE_OVERHEAD_BYTES) / 1_048_576 } = part
-  const { disks } = volumeDefinition(Math.min(sizeWithMarginMiB(neededMiB), sizeMiB || Infinity))
+  const { bytes, files, sizeMiB = 0, neededMiB = (bytes + files * FILE_OVERHEAD_BYTES) / 1_048_576 } = part
+  // Filled holes and shared blocks can make the restored files larger than their volume was.
+  const mostMiB = (part.neededMiB ?? 0) < sizeMiB ? sizeMiB : Infinity
+  const { disks } = volumeDefinition(Math.min(sizeWithMarginMiB(neededMiB), mostMiB))
   return { ...volume, disks, grows }
 }
 

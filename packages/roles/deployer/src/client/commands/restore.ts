@@ -248,7 +248,7 @@ async function followRestore (
   const [isStalled, staysDown] = [stallWatch(), stallWatch(START_MS)]
   const isLate = stallWatch()
   let isAdvised = false
-  let failingSinceMs = Infinity
+  const failingSinceMs = new Map<string, number>()
   for (let seenMs = beganMs; ; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, hint)
     const status = await withRetries(context, hint, async () => await fetchProgress(context, plan))
@@ -272,8 +272,8 @@ async function followRestore (
     if (hasDamagedBackup(status.restore) || isStalled(status.restore.obstacle, nowMs))
       return restoreResult('stalled', wait)
     const broken = isRefresh && status.restore.phase === 'done' ? failingReplica(status) : undefined
-    if (broken !== undefined) failingSinceMs = Math.min(failingSinceMs, nowMs)
-    if (broken !== undefined && nowMs - failingSinceMs > FAILING_MS)
+    if (broken !== undefined && !failingSinceMs.has(broken.service)) failingSinceMs.set(broken.service, nowMs)
+    if (broken !== undefined && nowMs - (failingSinceMs.get(broken.service) ?? nowMs) > FAILING_MS)
       return restoreResult('failed', `${broken.service}: ${broken.note}`)
     if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return restoreResult('failed', wait)
     if (status.restore.phase === 'done' && isLate(wait, nowMs) && !isAdvised) {

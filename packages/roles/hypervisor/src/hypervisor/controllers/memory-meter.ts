@@ -33,7 +33,9 @@ const memoryUse = z.object({
   earlierMiB: z.int(),
   usedMiB: z.int(),
   /** What it used when it had just settled; null until then. */
-  settledMiB: z.int().nullable()
+  settledMiB: z.int().nullable(),
+  /** The same before its last kill for memory. A culprit that regains its size at once must not pass for innocent. */
+  baselineMiB: z.int().optional()
 })
 export type MemoryUse = z.output<typeof memoryUse>
 
@@ -61,12 +63,17 @@ function rounded (mib: number, lastMiB: number): number {
  */
 export function nextUse (known: MemoryUse, { fact, mib, now }: Reading): MemoryUse {
   const { memoryKills: kills = 0, allRestarts: restarts = 0 } = fact
-  const last = kills === known.kills ? known : { ...known, kills, earlierMiB: 0, usedMiB: 0 }
+  const baseline = known.settledMiB !== null && { baselineMiB: known.settledMiB }
+  const last = kills === known.kills ? known : { ...known, kills, earlierMiB: 0, usedMiB: 0, ...baseline }
   if (mib === null) return last
-  const use = restarts === last.restarts ? last : { ...firstUse(fact, last.usedMiB), startedAt: now }
+  const use = restarts === last.restarts ? last : { ...last, ...firstUse(fact, last.usedMiB), startedAt: now }
   const usedMiB = rounded(mib, use.usedMiB)
   const settles = fact.health !== 'starting' && Math.abs(now - use.startedAt) >= SETTLING_MS
-  return { ...use, usedMiB, settledMiB: use.settledMiB ?? (settles ? usedMiB : null) }
+  return {
+    ...use,
+    usedMiB,
+    settledMiB: use.settledMiB ?? (settles ? Math.min(usedMiB, use.baselineMiB ?? Infinity) : null)
+  }
 }
 
 /** Pure. */

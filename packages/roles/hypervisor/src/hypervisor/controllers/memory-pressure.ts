@@ -17,6 +17,8 @@ const STALL = { refaultsPerSecond: 500, majorFaultsPerSecond: 10, ms: 5_000 } as
 const GROWTH_MIN_MIB = 64
 /** A kill is noticed only after it has freed the memory, so a suspect is remembered for this long. */
 const SUSPICION_MS = 10_000
+/** A database that filled its buffers long ago must not be the kernel's victim when another service has a spike. */
+const RECENT_GROWTH_MS = 60_000
 
 export interface Sample extends Paging {
   readonly atMs: number
@@ -49,9 +51,23 @@ export interface Consumer extends Suspect { readonly usedMiB: number }
 export const suspectAmong = (consumers: readonly Consumer[]): Consumer | undefined => consumers
   .filter(({ grownMiB }) => grownMiB >= GROWTH_MIN_MIB).sort((one, other) => other.grownMiB - one.grownMiB)[0]
 
+/** The largest size of the present suspect, and when it reached that. */
+export interface Growth { readonly id: string, readonly usedMiB: number, readonly atMs: number }
+
+/** Pure. */
+export function nextGrowth (last: Growth | undefined, suspect: Consumer | undefined, atMs: number): Growth | undefined {
+  if (suspect === undefined) return undefined
+  const { id, usedMiB } = suspect
+  return last?.id === id && usedMiB <= last.usedMiB ? last : { id, usedMiB, atMs }
+}
+
+export const firstVictimOf = (growth: Growth | undefined, nowMs: number): string | undefined =>
+  growth !== undefined && nowMs - growth.atMs < RECENT_GROWTH_MS ? growth.id : undefined
+
 export class PressureWatch {
   readonly #meter: Pick<MemoryMeter, 'get'>
   #pressure: Pressure | undefined
+  #growth: Growth | undefined
   #consumers: readonly Consumer[] = []
   /** The suspects of the last rounds. */
   #suspicions: ReadonlyArray<Consumer & { readonly atMs: number }> = []
@@ -75,7 +91,8 @@ export class PressureWatch {
     const recent = this.#suspicions.filter(({ atMs }) => pressure.atMs - atMs < SUSPICION_MS)
     this.#suspicions = suspect === undefined ? recent : [...recent, { ...suspect, atMs: pressure.atMs }]
     this.#explainKills(replicas, (SHARES.nearlyFull - share) * capMiB)
-    this.#mark(suspect?.id, replicas)
+    this.#growth = nextGrowth(this.#growth, suspect, pressure.atMs)
+    this.#mark(firstVictimOf(this.#growth, pressure.atMs), replicas)
 
     const victim = replicas.find(({ vm }) => vm.id === suspect?.id)
     if (victim === undefined || !isStalled(pressure)) return undefined

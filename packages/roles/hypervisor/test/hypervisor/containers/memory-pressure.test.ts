@@ -1,7 +1,8 @@
 /** When shared memory counts as nearly full or as stalled, and who is blamed, as tables. */
 import t from 'tap'
+import { firstUse, nextUse } from '../../../src/hypervisor/controllers/memory-meter.ts'
 import {
-  isStalled, nextPressure, type Pressure, suspectAmong
+  firstVictimOf, isStalled, nextGrowth, nextPressure, type Pressure, suspectAmong
 } from '../../../src/hypervisor/controllers/memory-pressure.ts'
 
 type Period = readonly [seconds: number, share: number, refaultsPerSecond: number, majorFaultsPerSecond: number]
@@ -33,4 +34,17 @@ const consumer = (id: string, usedMiB: number, grownMiB: number) =>
 t.test('the suspect has grown most, and by at least 64 MiB', async t => {
   t.equal(suspectAmong([consumer('db', 900, 70), consumer('web', 200, 150)])?.id, 'web')
   t.equal(suspectAmong([consumer('db', 900, 63), consumer('web', 200, 10)]), undefined)
+})
+
+t.test('the kernel is told to prefer a suspect only while it grows', async t => {
+  const first = nextGrowth(undefined, consumer('db', 900, 70), 0)
+  const victimWith = (usedMiB: number) => firstVictimOf(nextGrowth(first, consumer('db', usedMiB, 70), 60_000), 60_000)
+  t.strictSame([victimWith(900), victimWith(901)], [undefined, 'db'])
+})
+
+t.test('a killed replica that regains its memory before it settles has still grown', async t => {
+  const fact = { state: 'running', since: 0, memoryKills: 1, allRestarts: 1 } as const
+  const before = { ...firstUse({ state: 'running', since: 0 }), usedMiB: 600, settledMiB: 40 }
+  const restarted = nextUse(before, { fact, mib: 600, now: 100_000 })
+  t.equal(nextUse(restarted, { fact, mib: 600, now: 130_000 }).settledMiB, 40)
 })
