@@ -136,7 +136,11 @@ export class LoggedCluster {
       control: () => control, objects: this.#indexes.objects, now: () => NOON,
       monitor: {
         problems: async () => ({ problems: this.problems, complete: true }),
-        records: { registrations: async () => this.registrations, ended: async () => ({ ended: this.ended }) }
+        records: {
+          registrations: async () => this.registrations,
+          ended: async () => ({ ended: this.ended }),
+          instances: async () => ({ items: [] })
+        }
       },
       view: () =>
         ({ ...this.seen, tombstones: [...control.tombstones.values()], tokens: [...control.tokens.values()] }),
