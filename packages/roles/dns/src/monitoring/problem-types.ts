@@ -17,7 +17,7 @@ export const problemTypes = {
   'clients-refused': defineProblem({
     about: ['role'], severity: 'warning',
     meaning: 'A name server refuses most of its queries, because the setting `clients` does not admit their senders.',
-    advice: 'Correct the setting. If the senders are strangers, keep them out with a firewall.',
+    advice: 'Correct the setting. If you do not know the senders, block them with a firewall.',
     cause: (clients: readonly string[]) =>
       `the name server refuses most queries, because the setting "clients" admits only ${clients.join(', ')}`,
     remedy: () => [
