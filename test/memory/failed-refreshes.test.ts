@@ -23,6 +23,8 @@ const cleanup = new Cleanup()
 const server = new SmallServer(cleanup)
 t.teardown(() => cleanup.run())
 
+/** Two replicas leave less of the node's 256 MiB than the 128 MiB that a third needs to start. */
+const USED_MIB = 75
 const healthcheck = { test: '[ ! -e /data/poison ]', interval: '1s' }
 
 t.before(async () => {
@@ -30,7 +32,7 @@ t.before(async () => {
   await server.type(`role enable hypervisor --set ${offering(256)}`)
   await importTools(server)
   expectOk(await server.deploy('blog', {
-    services: { web: shellService(`${holding(50)} & wait`, { volumes: ['data:/data'], healthcheck }) },
+    services: { web: shellService(`${holding(USED_MIB)} & wait`, { volumes: ['data:/data'], healthcheck }) },
     volumes: { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } }
   }))
   await server.enableBackups()
