@@ -29,10 +29,12 @@ const connect = (user: string): Client => new Client([
   '-i', site.file(user), '-p', '2222', '-o', 'ConnectTimeout=10', '-W', target, `nobody@${site.network.ip('b')}`
 ])
 
+const CUT_OFF = 'cut off after the greeting'
+
 async function logIn (): Promise<string> {
   const client = connect('ada')
   client.child.stdin?.end('ping\n')
-  await client.ended
+  if (await client.ended !== 0 && client.output === 'hello\n') return CUT_OFF
   return client.output || 'no answer'
 }
 
@@ -181,10 +183,15 @@ async function untilServing (withdrawn: readonly string[] = []): Promise<void> {
 const programsOfB = (): readonly number[] => site.network.processesOf('b')
   .filter(pid => /^nginx: master|listener\.js/.test(commandLineOf(pid).join(' ')))
 
-const clients = Object.entries(ROLES).map(([name, { use, correct }]) => async (): Promise<string> => {
-  const result = await use()
-  return correct.test(result) || NO_ANSWER.test(result) ? 'acceptable' : `${name}: ${result}`
-})
+/** A proxy that cannot record a login ends it when it has read sshd's log. By then, sshd may have begun to forward. */
+const isRefusal = (result: string, isWithdrawn: boolean): boolean =>
+  NO_ANSWER.test(result) || (isWithdrawn && result === CUT_OFF)
+
+const clientsFor = (withdrawn: readonly string[]): Array<() => Promise<string>> =>
+  Object.entries(ROLES).map(([name, { use, correct }]) => async () => {
+    const result = await use()
+    return correct.test(result) || isRefusal(result, withdrawn.includes(name)) ? 'acceptable' : `${name}: ${result}`
+  })
 
 t.test('roles serve correctly or are withdrawn', { skip }, async t => {
   site = new Site(t)
@@ -197,7 +204,7 @@ t.test('roles serve correctly or are withdrawn', { skip }, async t => {
       await site.type('a', `address move ${FLOATING} --to b`)
       let programs = programsOfB()
       t.equal(programs.length, 2)
-      const results = await resultsDuring(clients, 500, async () => {
+      const results = await resultsDuring(clientsFor(withdrawn), 500, async () => {
         const end = await begin(t)
         await untilServing(withdrawn)
         if (endsPrograms) programs = programsOfB()
