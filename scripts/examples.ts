@@ -48,7 +48,8 @@ function tryOut (name: string, addr: string): string | undefined {
 }
 
 const names = readdirSync(join(root, 'examples'))
-  .filter(name => name.endsWith('.ts') && (positionals.length === 0 || positionals.some(word => name.includes(word))))
+  .filter(name => name.endsWith('.ts') && !name.endsWith('.d.ts'))
+  .filter(name => positionals.length === 0 || positionals.some(word => name.includes(word)))
   .sort()
 buildPackages(root)
 const dir = mkdtempSync(join(tmpdir(), 'hivemind-examples-'))
