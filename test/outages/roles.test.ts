@@ -38,6 +38,13 @@ async function logIn (): Promise<string> {
   return client.output || 'no answer'
 }
 
+async function isRefusedBeforeLogin (): Promise<boolean> {
+  const client = connect('ada')
+  client.child.stdin?.end()
+  await client.ended
+  return client.errors.includes('kex_exchange_identification')
+}
+
 function usersWithKeysOnB (): string {
   const [file = ''] = globSync(`${site.fleet.agent('b').dataDir}/roles/ssh-proxy/**/authorized_keys`)
   return readFileSync(file, 'utf8').split('\n').flatMap(line => line.split(' ')[3] ?? []).join()
@@ -117,6 +124,7 @@ const SITUATIONS: readonly Situation[] = [
     name: 'a full disk while a service moves', withdrawn: ['ssh-proxy'], cause: FULL_DISK,
     async begin (t) {
       const free = site.fillDiskOfB()
+      await until('the proxy to close connections before sshd greets', isRefusedBeforeLogin)
       await site.register('c', 'shop', 8002, '--id', 'next')
       await until('the new instance', async () => await request(site.network.ip('b')) === '200 8002')
       await site.type('c', 'service deregister shop')
@@ -183,7 +191,7 @@ async function untilServing (withdrawn: readonly string[] = []): Promise<void> {
 const programsOfB = (): readonly number[] => site.network.processesOf('b')
   .filter(pid => /^nginx: master|listener\.js/.test(commandLineOf(pid).join(' ')))
 
-/** A proxy that cannot record a login ends it when it has read sshd's log. By then, sshd may have begun to forward. */
+/** If the disk fills during a login, the proxy ends it when it has read sshd's log. sshd may be forwarding by then. */
 const isRefusal = (result: string, isWithdrawn: boolean): boolean =>
   NO_ANSWER.test(result) || (isWithdrawn && result === CUT_OFF)
 

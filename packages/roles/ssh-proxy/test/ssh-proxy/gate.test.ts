@@ -36,8 +36,17 @@ t.test('a login is refused if sshd may have read other targets', async t => {
   t.match(await second.claim('ada'), /refused .*changed during the login/, 'also before the listener is told')
 })
 
-t.test('a login is refused if the state of the listener cannot be saved', async t => {
-  const { claim } = await visit(t, makeGate(() => false))
+t.test('no sshd starts while the state of the listener cannot be saved', async t => {
+  const gate = makeGate(() => false)
+  await visit(t, gate)
+  t.strictSame(gate.connections, [])
+  t.match(readFileSync(FILES.log, 'utf8'), /refused 127\.0\.0\.1: .*no room to record the session\n$/)
+})
+
+t.test('a login is refused if the disk has filled since the client connected', async t => {
+  let hasRoom = true
+  const { claim } = await visit(t, makeGate(() => hasRoom))
+  hasRoom = false
   t.match(await claim('ada'), /refused .*no room to record the session/)
 })
 

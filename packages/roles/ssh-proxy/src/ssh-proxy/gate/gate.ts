@@ -50,6 +50,8 @@ const ACCEPTED = /^Accepted publickey for .+ ssh2: \S+ (SHA256:[A-Za-z0-9+/]{43}
  */
 const FOUND = /^Accepted key \S+ (SHA256:[A-Za-z0-9+/]{43}) found at /
 
+const NO_ROOM = 'the disk has no room to record the session'
+
 /** Output of a program is kept by the agent. */
 export const log = (line: string): void => { process.stdout.write(`${line}\n`) }
 
@@ -138,7 +140,8 @@ export class Gate implements RequestHandlers {
   /** The socket is passed on before anything is read from it. */
   accept (socket: Socket): void {
     const from = socket.remoteAddress
-    const pid = from !== undefined && this.#applyConnectionLimits(from) ? this.#start(socket, from) : undefined
+    const isWelcome = from !== undefined && this.#applyConnectionLimits(from) && this.#canRecord(from)
+    const pid = isWelcome ? this.#start(socket, from) : undefined
     if (pid === undefined) socket.destroy()
     else this.#sockets.set(pid, socket)
   }
@@ -193,6 +196,13 @@ export class Gate implements RequestHandlers {
     if ('refusal' in decision) logLogin('refused', from, decision.refusal)
     else if (decision.displaces !== null) this.#dismiss(decision.displaces, 'too many pending connections')
     return !('refusal' in decision)
+  }
+
+  /** `#admit` would be too late for this check: sshd forwards bytes, uncounted, before its log has been read. */
+  #canRecord (from: string): boolean {
+    const isSaved = this.#changed()
+    if (!isSaved) logLogin('refused', from, NO_ROOM)
+    return isSaved
   }
 
   /** @returns the pid of the session, if it has started */
@@ -325,7 +335,7 @@ export class Gate implements RequestHandlers {
     }
     this.#sessions.set(session.pid, session)
     // Neither the role nor the next listener could end a session that is not in the saved state.
-    if (!this.#changed()) return this.#dismiss(session, aboutUser(line, 'the disk has no room to record the session'))
+    if (!this.#changed()) return this.#dismiss(session, aboutUser(line, NO_ROOM))
     logLogin('accepted', session.from, session.user)
   }
 
