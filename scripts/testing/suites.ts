@@ -34,6 +34,7 @@ const WITH_MORE_PROGRAMS: readonly string[] = [
     hypervisor/qemu/qemu hypervisor/containers/replicas hypervisor/transfer/strangers hypervisor/transfer/transfer
     hypervisor/volumes/volume-copies`),
   ...inPackage('role-nginx', 'proxying/grpc'),
+  'scripts/test/closed-files.test.ts',
   'scripts/test/examples/with-postgres.test.ts',
   'scripts/test/runner/workflows.test.ts'
 ]

@@ -222,7 +222,7 @@ export class Fleet {
     if (pid === 0) throw new Error(`the agent of ${name} does not run`) // For kill(2), 0 is the group of the test.
     process.kill(pid, 'SIGKILL')
     agent.pid = 0
-    await until(`the end of ${name}`, async () => !isAlive(pid))
+    await until(`the end of ${name}`, () => hasClosedFiles(pid))
   }
 
   /** Start the agent of a data directory again, and wait until it answers. */
@@ -294,6 +294,11 @@ export class Fleet {
 /** A zombie process counts as gone. */
 export function isAlive (pid: number): boolean {
   try { return !/^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, 'utf8')) } catch { return false }
+}
+
+/** A process is a zombie once its main thread has ended, but it keeps its ports and locks until the last one has. */
+export function hasClosedFiles (pid: number): boolean {
+  try { return !isAlive(pid) && readdirSync(`/proc/${pid}/task`).length <= 1 } catch { return true }
 }
 
 /** @throws when the command failed, with its output */
