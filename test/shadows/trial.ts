@@ -63,5 +63,7 @@ export async function tryRelease (release: Release, trial: Trial): Promise<Outco
     await Promise.all(users)
     rig.remove(route)
     await servers.stopReleases()
+    // A later clone may get the same port, and no copies go to the address of an instance that serves clients.
+    await rig.setOld(route, [])
   }
 }
