@@ -11,10 +11,10 @@ import { delimiter, dirname, join } from 'node:path'
 const ROOT = join(import.meta.dirname, '../..')
 const COMPILER = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
 
-/** The commit of each release. They have the data formats 1 to 7. */
+/** The commit of each release. They have the data formats 1 to 8. */
 export const RELEASES = {
   '0.1.0': '7b01a1e', '0.1.1': 'c15f5f9d', '0.1.2': '360ef3ef', '0.1.3': '22e925dc', '0.1.4': 'ed4e84b6',
-  '0.1.5': '4a27cfca', '0.1.6': '4e33c2f4'
+  '0.1.5': '4a27cfca', '0.1.6': '4e33c2f4', '0.1.7': '49f295efe'
 } as const
 export type Version = keyof typeof RELEASES
 

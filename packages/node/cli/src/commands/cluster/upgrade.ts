@@ -87,8 +87,8 @@ export const upgradeRun = defineCommand({
     'each node. At the first failure it stops with exit code 10 and shows the way back; the next run begins at that ' +
     'node. Machines of pools are left to hivemind pool refresh, and hivemind upgrade finish is left to you.',
   examples: [
-    'hivemind upgrade run --package hivemind_0.1.7_amd64.deb',
-    'hivemind upgrade run admin@10.0.0.1 admin@10.0.0.2 admin@10.0.0.3 --package hivemind_0.1.7_amd64.deb'
+    'hivemind upgrade run --package hivemind_0.1.8_amd64.deb',
+    'hivemind upgrade run admin@10.0.0.1 admin@10.0.0.2 admin@10.0.0.3 --package hivemind_0.1.8_amd64.deb'
   ],
   operands: [{
     name: 'MACHINE', optional: true, many: true,
